@@ -154,13 +154,15 @@ final class ChannelWorkers implements AutoCloseable {
         Duration lease = config.executor().externalLease();
         LimitRules rules = new LimitRules(config.limits(), name);
         Handlers all = handlers.handlers();
-        // A handler for a range of versions is listed without one, and a limit may name one. If in doubt, it is
-        // external.
+        // A handler for a range of versions is listed without one, and a limit may name one. A limit's pattern may
+        // overlap a webhook's. If in doubt, it is external.
+        boolean hasPattern = all.names().stream().anyMatch(each -> each.contains("*"));
         boolean limitsExternal = Stream.concat(
                         all.names().stream(), config.limits().stream().flatMap(limit -> limit.names().stream()))
                 .filter(each -> handlers.isCommands() && rules.isLimited(each))
-                .anyMatch(each ->
-                        handlers.isExternal(each) || (all.names().contains(each) && !handlers.hasHandler(each)));
+                .anyMatch(each -> handlers.isExternal(each)
+                        || (hasPattern && each.contains("*"))
+                        || (all.names().contains(each) && !handlers.hasHandler(each)));
         return (limitsExternal || handlers.hasWebhook()) && lease.compareTo(transaction) > 0 ? lease : transaction;
     }
 

@@ -1,6 +1,8 @@
 package io.tailrace.executor.handler;
 
 import io.tailrace.client.trace.Tracing;
+import io.tailrace.contract.name.BoundedCache;
+import io.tailrace.contract.name.NamePattern;
 import io.tailrace.contract.name.RowName;
 import io.tailrace.contract.schedule.Schedule;
 import java.nio.charset.StandardCharsets;
@@ -20,6 +22,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -29,10 +32,20 @@ public final class Handlers {
     /** A private copy, which never changes. */
     private final Builder content;
 
+    /** The names, without their versions, that no pattern serves. */
+    private final Set<String> withOwnHandler;
+
+    /** The scheduler asks for every row, under its lock. */
+    private final BoundedCache<String, Optional<CommandHandler>> found = new BoundedCache<>(4_096);
+
     private record Ranged(Versions versions, CommandHandler handler) {}
 
     private Handlers(Builder builder) {
         this.content = builder.copy();
+        this.withOwnHandler = Stream.concat(content.byName.keySet().stream(), content.byBaseName.keySet().stream())
+                .flatMap(text -> RowName.command(text).name().stream())
+                .map(RowName::unversioned)
+                .collect(Collectors.toUnmodifiableSet());
     }
 
     public static Handlers none() {
@@ -64,15 +77,25 @@ public final class Handlers {
     /** Finds the handler for a command name, which may have a version suffix. */
     public Optional<CommandHandler> find(String commandName) {
         CommandHandler exact = content.byName.get(commandName);
-        if (exact != null || content.byBaseName.isEmpty()) {
+        if (exact != null || (content.byBaseName.isEmpty() && content.byPattern.isEmpty())) {
             return Optional.ofNullable(exact);
         }
         return RowName.command(commandName)
                 .name()
-                .flatMap(name -> content.byBaseName.getOrDefault(name.unversioned(), List.of()).stream()
-                        .filter(each -> each.versions().contains(versionOf(name)))
-                        .map(Ranged::handler)
-                        .findFirst());
+                .flatMap(name -> found.get(commandName, any -> findByVersionOrPattern(name)));
+    }
+
+    /** A version that its name's handlers lack waits for their next deployment, instead of going to a pattern. */
+    private Optional<CommandHandler> findByVersionOrPattern(RowName name) {
+        String base = name.unversioned();
+        if (!withOwnHandler.contains(base)) {
+            return NamePattern.bestWildcard(content.byPattern.keySet(), name.text())
+                    .map(content.byPattern::get);
+        }
+        return content.byBaseName.getOrDefault(base, List.of()).stream()
+                .filter(each -> each.versions().contains(versionOf(name)))
+                .map(Ranged::handler)
+                .findFirst();
     }
 
     /** Returns the event handlers with their interceptors and upcasters. */
@@ -80,10 +103,11 @@ public final class Handlers {
         return content.events;
     }
 
-    /** Returns all handled command names. Names with a version range are listed without a suffix. */
+    /** Returns all handled command names and patterns. Names with a version range are listed without a suffix. */
     public Set<String> names() {
         Set<String> all = new TreeSet<>(content.byName.keySet());
         all.addAll(content.byBaseName.keySet());
+        all.addAll(content.byPattern.keySet());
         return all;
     }
 
@@ -97,9 +121,10 @@ public final class Handlers {
         return Stream.concat(content.byName.values().stream(), ranged.map(Ranged::handler));
     }
 
-    /** Returns a short hash of the handled command names and versions. */
+    /** Returns a short hash of the handled command names, versions and patterns. */
     public String digest() {
         Set<String> all = new TreeSet<>(content.byName.keySet());
+        all.addAll(content.byPattern.keySet());
         content.byBaseName.forEach((base, ranges) -> ranges.forEach(each -> all.add(base + " " + each.versions())));
         return UUID.nameUUIDFromBytes(String.join(",", all).getBytes(StandardCharsets.UTF_8))
                 .toString()
@@ -157,6 +182,7 @@ public final class Handlers {
 
         private final Map<String, CommandHandler> byName = new HashMap<>();
         private final Map<String, List<Ranged>> byBaseName = new HashMap<>();
+        private final Map<String, ExternalHandler> byPattern = new HashMap<>();
         private final Map<String, Schedule> schedules = new TreeMap<>();
         private Upcasters upcasters = Upcasters.NONE;
         private List<CommandInterceptor> interceptors = List.of();
@@ -174,6 +200,7 @@ public final class Handlers {
             Builder copy = new Builder();
             copy.byName.putAll(byName);
             byBaseName.forEach((base, versioned) -> copy.byBaseName.put(base, new ArrayList<>(versioned)));
+            copy.byPattern.putAll(byPattern);
             copy.schedules.putAll(schedules);
             copy.upcasters = upcasters;
             copy.interceptors = interceptors;
@@ -222,6 +249,23 @@ public final class Handlers {
                 } else {
                     addExact(name, handler);
                 }
+            }
+            return this;
+        }
+
+        /**
+         * Adds a webhook's handler for a name or a {@link NamePattern}. A pattern serves the names that have no handler of
+         * their own in any version, and no more specific pattern.
+         *
+         * @throws IllegalArgumentException if the name or pattern already has a handler
+         */
+        public Builder addWebhook(String nameOrPattern, ExternalHandler handler) {
+            if (!nameOrPattern.contains("*")) {
+                return add(handler);
+            }
+            ExternalHandler other = byPattern.putIfAbsent(nameOrPattern, handler);
+            if (other != null) {
+                throw duplicateHandler(other, handler, nameOrPattern);
             }
             return this;
         }

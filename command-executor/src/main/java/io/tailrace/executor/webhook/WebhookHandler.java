@@ -82,7 +82,7 @@ public final class WebhookHandler implements ExternalHandler {
     /**
      * Returns the given handlers plus one for each webhook.
      *
-     * @param webhooks by command name
+     * @param webhooks by command name or pattern
      * @throws StartRefused if a name already has a handler, or {@link #of} refuses
      */
     public static Handlers addTo(
@@ -93,7 +93,8 @@ public final class WebhookHandler implements ExternalHandler {
         Handlers.Builder builder = handlers.toBuilder();
         new TreeMap<>(webhooks).forEach((name, settings) -> {
             try {
-                builder.add(
+                builder.addWebhook(
+                        name,
                         of(name, settings, endpoints, clock, handlers.tracing().orElse(null)));
             } catch (IllegalArgumentException e) {
                 throw refusal(settings, e);

@@ -45,6 +45,36 @@ class HandlersTest {
     }
 
     @Test
+    void aPatternServesTheValidNamesThatNothingMoreSpecificHas() {
+        ExternalHandler all = external("unused.one");
+        ExternalHandler shop = external("unused.two");
+        ExternalHandler mail = external("shop.mail");
+        Handlers java = Handlers.of(VersionRangeHandler.of("shop.ship", Versions.upTo(2)));
+        Handlers handlers = java.toBuilder()
+                .addWebhook("*", all)
+                .addWebhook("shop.*", shop)
+                .addWebhook("shop.mail", mail)
+                .build();
+
+        assertThat(handlers.find("shop.export")).containsSame(shop);
+        assertThat(handlers.find("shop.export.v2")).containsSame(shop);
+        assertThat(handlers.find("report")).containsSame(all);
+        assertThat(handlers.find("shop.mail")).containsSame(mail);
+        assertThat(handlers.find("shop.ship.v2")).isEqualTo(java.find("shop.ship.v2"));
+        for (String name : new String[] {"shop.ship.v3", "shop.mail.v2", "shop.*", "shop:mail", "audit.write"}) {
+            assertThat(handlers.find(name)).as(name).isEmpty();
+        }
+        assertThat(handlers.names()).containsExactly("*", "shop.*", "shop.mail", "shop.ship");
+        assertThat(Handlers.builder().addWebhook("*", all).build().digest())
+                .as("an executor with only a pattern does not stand by, and is forwarded to")
+                .isNotEqualTo(Handlers.none().digest());
+    }
+
+    private static ExternalHandler external(String name) {
+        return ExternalHandler.of(name, String.class, (payload, command) -> Result.success());
+    }
+
+    @Test
     void findsVersionedHandlerUnderEachName() {
         VersionRangeHandler old = new VersionRangeHandler(Set.of("ship", "send.out"), Optional.of(Versions.upTo(2)));
         VersionRangeHandler newer = VersionRangeHandler.of("ship", Versions.between(3, 4));

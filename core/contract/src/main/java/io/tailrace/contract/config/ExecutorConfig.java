@@ -8,6 +8,8 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.SortedSet;
+import java.util.TreeSet;
 
 /**
  * Settings of the executor, which runs command handlers.
@@ -20,7 +22,7 @@ import java.util.Optional;
  * @param stopTimeout how long shutdown waits for running handlers
  * @param switchedOff command names or patterns disabled in this process, each with a reason; their commands wait
  * @param externalLease how long an external handler's claim lasts without renewal
- * @param webhooks webhooks by command name
+ * @param webhooks webhooks by command name or {@link NamePattern}
  * @param onDeadLetter whether dead commands stop their keys
  * @param missingHandlerTimeout how long a name waits for a handler before {@link MissingHandler#DEAD} applies
  */
@@ -63,17 +65,22 @@ public record ExecutorConfig(
         ConfigKeys.EXECUTOR_STOP_TIMEOUT.validate(stopTimeout);
         ConfigKeys.EXTERNAL_LEASE.validate(externalLease);
         ConfigKeys.MISSING_HANDLER_TIMEOUT.validate(missingHandlerTimeout);
-        webhooks.keySet().forEach(ExecutorConfig::requireValidName);
+        requireServable(new TreeSet<>(webhooks.keySet()));
     }
 
-    private static void requireValidName(String command) {
-        if (command.contains("*")) {
-            throw new IllegalArgumentException(
-                    "executor.webhooks.%s: a webhook serves one name, not a pattern; list each".formatted(command));
+    private static void requireServable(SortedSet<String> webhooks) {
+        for (String text : webhooks) {
+            new NamePattern(text).problem(RowName::command).ifPresent(problem -> {
+                throw new IllegalArgumentException("executor.webhooks.%s: %s".formatted(text, problem));
+            });
+            for (String other : webhooks.headSet(text)) {
+                if (new NamePattern(text).tiesWith(new NamePattern(other))) {
+                    throw new IllegalArgumentException(
+                            "executor.webhooks.%s: a name can also match %s, and neither pattern is more specific; lengthen one of them"
+                                    .formatted(text, other));
+                }
+            }
         }
-        RowName.command(command).match(name -> true, problem -> {
-            throw new IllegalArgumentException("executor.webhooks.%s: %s".formatted(command, problem));
-        });
     }
 
     /** Creates settings in which {@code onMissingHandler} applies at once. */

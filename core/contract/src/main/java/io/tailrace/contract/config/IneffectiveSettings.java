@@ -14,7 +14,6 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
-import java.util.stream.Stream;
 
 /**
  * Finds settings that are valid but can never apply. They are warnings instead of errors, so that a file that once
@@ -178,11 +177,13 @@ public final class IneffectiveSettings {
         String base = unversioned(text);
         List<String> names =
                 known.stream().map(IneffectiveSettings::unversioned).toList();
-        if (names.stream().anyMatch(new NamePattern(base)::matches)) {
+        if (names.stream().map(NamePattern::new).anyMatch(new NamePattern(base)::overlaps)) {
             return;
         }
+        // Beside the pattern billing.*, the name biling.notify is compared with billing.notify.
+        String last = base.substring(base.lastIndexOf('.') + 1);
         List<String> candidates = names.stream()
-                .map(name -> base.endsWith(".*") ? name.replaceFirst("[^.]+$", "*") : name)
+                .map(name -> last.equals("*") || name.endsWith(".*") ? name.replaceFirst("[^.]+$", last) : name)
                 .toList();
         SpellingSuggestion.ofName(base, candidates)
                 .or(() -> names.stream().anyMatch(name -> name.startsWith(base + "."))
@@ -240,18 +241,13 @@ public final class IneffectiveSettings {
         }
     }
 
-    /** Whether some valid name matches. A wildcard is tried as part of a segment, and across a dot. */
+    /** Whether some valid name matches. */
     private boolean checkValid(String key, String text, Function<String, RowName.Verdict> parser) {
-        if (Stream.of("a", "a.a")
-                .anyMatch(any -> parser.apply(text.replace("*", any)).name().isPresent())) {
-            return true;
-        }
-        String problem = parser.apply(text.replace("*", "a")).match(name -> "", message -> message);
-        warn(
+        Optional<String> problem = new NamePattern(text).problem(parser);
+        problem.ifPresent(cause -> warn(
                 key,
-                "it matches no valid name, because %s; write a name, or a pattern such as billing.*"
-                        .formatted(problem));
-        return false;
+                "it matches no valid name, because %s; write a name, or a pattern such as billing.*".formatted(cause)));
+        return problem.isEmpty();
     }
 
     /** False only if no name can match both. Compares the text before the first wildcard, without versions. */

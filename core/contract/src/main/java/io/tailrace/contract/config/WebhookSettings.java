@@ -9,7 +9,7 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * All settings of one webhook, of a command name or of a subscription. They come from {@link Settings}, so that the
+ * All settings of one webhook, of a command name or pattern, or of a subscription. They come from {@link Settings}, so that the
  * released records need no further components.
  *
  * @param section the path of its keys, such as {@code subscriptions.crm.webhook}
@@ -35,7 +35,7 @@ public record WebhookSettings(
         WAIT
     }
 
-    /** Returns the webhooks by command name. */
+    /** Returns the webhooks by command name or pattern. */
     public static Map<String, WebhookSettings> ofCommands(TailraceConfig config) {
         Map<String, WebhookSettings> all = new TreeMap<>();
         Settings settings = Settings.of(config);

@@ -3,6 +3,8 @@ package io.tailrace.contract.name;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.Optional;
+import java.util.function.Function;
+import java.util.stream.Stream;
 
 /**
  * Selects command or event names by their text, where {@code *} stands for any text: {@code billing.*},
@@ -54,6 +56,40 @@ public record NamePattern(String text) {
         }
         String last = parts[parts.length - 1];
         return name.startsWith(parts[0]) && name.endsWith(last) && from + last.length() <= name.length();
+    }
+
+    /** Returns why no valid name matches. A wildcard is tried as part of a segment, and across a dot. */
+    public Optional<String> problem(Function<String, RowName.Verdict> parser) {
+        return Stream.of("a", "a.a")
+                        .anyMatch(any ->
+                                parser.apply(text.replace("*", any)).name().isPresent())
+                ? Optional.empty()
+                : parser.apply(text.replace("*", "a")).match(name -> Optional.empty(), Optional::of);
+    }
+
+    /** Whether some text matches both. With a wildcard in each, only their beginnings and ends can contradict. */
+    public boolean overlaps(NamePattern other) {
+        if (!text.contains("*") || !other.text.contains("*")) {
+            return matches(other.text) || other.matches(text);
+        }
+        return (head().startsWith(other.head()) || other.head().startsWith(head()))
+                && (tail().endsWith(other.tail()) || other.tail().endsWith(tail()));
+    }
+
+    /** Whether two patterns overlap, and only the alphabet would decide between them. */
+    public boolean tiesWith(NamePattern other) {
+        return text.contains("*")
+                && text.length() == other.text.length()
+                && text.replace("*", "").length() == other.text.replace("*", "").length()
+                && overlaps(other);
+    }
+
+    private String head() {
+        return text.substring(0, text.indexOf('*'));
+    }
+
+    private String tail() {
+        return text.substring(text.lastIndexOf('*') + 1);
     }
 
     /** Returns the pattern for SQL's LIKE with its default escape character. */

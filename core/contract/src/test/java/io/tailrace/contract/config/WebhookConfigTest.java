@@ -11,6 +11,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 class WebhookConfigTest {
@@ -108,6 +109,55 @@ class WebhookConfigTest {
                 .doesNotContain("t0ps3cre", "hooks.example");
         assertThat(WebhookSettings.ofSubscriptions(config.subscribing(List.of())))
                 .isEmpty();
+    }
+
+    @Test
+    void aPatternHasAllKeysOfAName() {
+        TailraceConfig config = read(minimalWith(
+                "executor.webhooks",
+                Map.of("shop.*", hook(Map.of("secret", SECRET, "server-errors", "wait")), "*", hook(Map.of()))));
+
+        Map<String, WebhookSettings> webhooks = WebhookSettings.ofCommands(config);
+        assertThat(webhooks).containsOnlyKeys("*", "shop.*");
+        assertThat(webhooks).extractingByKey("shop.*").satisfies(shop -> {
+            assertThat(shop.secret()).contains(Secret.of(SECRET));
+            assertThat(shop.serverErrors()).isEqualTo(ServerErrors.WAIT);
+        });
+        assertThat(Settings.list(config).toString())
+                .contains("executor.webhooks.shop.*.secret=***")
+                .doesNotContain("t0ps3cre", "hooks.example");
+    }
+
+    @Test
+    void refusesAPatternThatMatchesNothingOrTiesWithAnother() {
+        Map<String, Object> hook = hook(Map.of());
+        assertThat(problems(minimalWith("executor.webhooks", Map.of("shop:*", hook))))
+                .singleElement()
+                .asString()
+                .contains("executor.webhooks.shop:*", "must begin with a letter");
+        assertThat(problems(minimalWith("executor.webhooks", Map.of("shop.*", hook, "*.mail", hook))))
+                .singleElement()
+                .asString()
+                .contains("executor.webhooks.shop.*", "*.mail", "neither pattern is more specific");
+        assertThat(read(minimalWith("executor.webhooks", Map.of("shop.*", hook, "mail.*", hook, "*.export", hook)))
+                        .executor()
+                        .webhooks())
+                .hasSize(3);
+    }
+
+    @Test
+    void settingsOfNamesUnderAPatternAreEffectiveUnlessMisspelt() {
+        Map<String, Object> retry = Map.of("max-attempts", 2);
+        TailraceConfig config = read(minimalWith(
+                "executor.webhooks",
+                Map.of("billing.*", hook(Map.of())),
+                "executor.retry-by-name",
+                Map.of("billing.a", retry, "billing.mail-*", retry, "*.export", retry, "biling.notify", retry)));
+
+        assertThat(IneffectiveSettings.find(config, Set.of("billing.b")))
+                .singleElement()
+                .asString()
+                .contains("biling.notify has no effect", "did you mean billing.notify?");
     }
 
     @Test
