@@ -21,6 +21,7 @@ record GrantCheck(Connection connection, TableNames tables, Scope scope) {
             "emit",
             "cancel_command",
             "request_cancel",
+            "command_state",
             "reschedule_command",
             "run_command_now",
             "replace_command",

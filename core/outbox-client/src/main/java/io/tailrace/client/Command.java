@@ -16,6 +16,9 @@ public final class Command extends Row<Command> {
     /** A deduplication key, and the action to take if a pending command already has that key. */
     record Dedup(String key, OnDuplicate onDuplicate) {}
 
+    /** Read by the SQL function {@code insert_on_dead}. */
+    private static final String ON_DEAD = "tailrace.on-dead";
+
     private final RowName name;
     private final @Nullable Dedup dedup;
     private final OptionalInt maxAttempts;
@@ -73,6 +76,25 @@ public final class Command extends Row<Command> {
             throw new IllegalArgumentException("max_attempts is " + attempts + ", at least 1 is required");
         }
         return new Command(name, dedup, OptionalInt.of(attempts), content());
+    }
+
+    /**
+     * Names a command that is inserted in the transaction in which this one becomes a dead letter. It gets this command's
+     * origin, no ordering key, and a JSON payload with this command's {@code id}, {@code name}, {@code reason} and {@code
+     * attempts}. A cancellation does not insert it.
+     *
+     * @param commandName as for {@link #of}; it is stored in the header {@code tailrace.on-dead}
+     */
+    public Command onDead(String commandName) {
+        return header(
+                ON_DEAD,
+                TextValidator.checkName(ON_DEAD, commandName, RowName.command(commandName))
+                        .text());
+    }
+
+    /** Like {@link #onDead(String)}, with the name of a type that has {@link TailraceCommand} and the payload's fields. */
+    public Command onDead(Class<?> commandType) {
+        return onDead(RowType.ofCommand(commandType).storedName());
     }
 
     RowName name() {

@@ -12,11 +12,12 @@ import java.util.Collection;
 import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Schedules, reschedules and cancels commands in the caller's transaction.
+ * Schedules, reschedules and cancels commands in the caller's transaction, and reads their states.
  *
  * <p>Never opens, commits, rolls back or closes a connection. Thread-safe if each thread uses its own connection.
  */
@@ -52,6 +53,7 @@ public final class Commands {
     private final String requestCancel;
     private final String reschedule;
     private final String runNow;
+    private final String state;
 
     Commands(TableNames tables, RowWriter writer, JsonWriter json) {
         String schema = TableNames.quoted(tables.schema());
@@ -72,6 +74,7 @@ public final class Commands {
         this.reschedule = "SELECT " + schema + ".reschedule_command(?::uuid, " + RUN_AT
                 + ") FROM (VALUES (?::text, ?::text)) AS r (instant, delay)";
         this.runNow = "SELECT " + schema + ".run_command_now(?::uuid)";
+        this.state = "SELECT * FROM " + schema + ".command_state(?::uuid)";
     }
 
     /**
@@ -206,6 +209,22 @@ public final class Commands {
     /** Makes a pending command due now, even if it is waiting for a retry. */
     public CommandChange runNow(Connection connection, UUID id) throws SQLException {
         return executeChange(connection, runNow, id, null);
+    }
+
+    /**
+     * Reads a command's state. Takes no lock, and also works in autocommit mode or a read-only transaction.
+     *
+     * @return empty if no command has this id, for example because it was purged or deleted
+     */
+    public Optional<CommandState> state(Connection connection, UUID id) throws SQLException {
+        try (PreparedStatement statement = connection.prepareStatement(state)) {
+            statement.setObject(1, id);
+            try (ResultSet row = statement.executeQuery()) {
+                return row.next() ? Optional.of(CommandState.read(row)) : Optional.empty();
+            }
+        } catch (SQLException e) {
+            throw UNDEFINED_FUNCTION.equals(e.getSQLState()) ? needsMigration("A command's state", e) : e;
+        }
     }
 
     private List<UUID> write(Connection connection, List<Command> commands, List<RunAt> times) throws SQLException {

@@ -59,27 +59,18 @@ record Migration(Kind kind, int version, String description, Scope part, List<St
             versioned(22, "subscriber_signal", Scope.ALL, "subscriber_signal");
 
     /** The repeatable files that an existing schema gets only with a later version. */
-    private static final Map<String, Migration> INTRODUCED_BY = Map.of(
-            "R__schedules",
-            SCHEDULES,
-            "R__schedule_runs",
-            SCHEDULES,
-            "R__permits",
-            PERMITS,
-            "R__parking",
-            PERMITS,
-            "R__deletions",
-            DELETED_COMMANDS,
-            "R__inbox_deletions",
-            DELETED_COMMANDS,
-            "R__cancel_requests",
-            CANCEL_REQUESTS,
-            "R__dedup_keys",
-            DEDUP_RESERVATIONS,
-            "R__subscribers",
-            SUBSCRIBER_SIGNAL,
-            "R__triggers",
-            LEAN_TABLES);
+    private static final Map<String, Migration> INTRODUCED_BY = Map.ofEntries(
+            Map.entry("R__schedules", SCHEDULES),
+            Map.entry("R__schedule_runs", SCHEDULES),
+            Map.entry("R__permits", PERMITS),
+            Map.entry("R__parking", PERMITS),
+            Map.entry("R__deletions", DELETED_COMMANDS),
+            Map.entry("R__inbox_deletions", DELETED_COMMANDS),
+            Map.entry("R__cancel_requests", CANCEL_REQUESTS),
+            Map.entry("R__dedup_keys", DEDUP_RESERVATIONS),
+            Map.entry("R__outcomes", DEDUP_RESERVATIONS),
+            Map.entry("R__subscribers", SUBSCRIBER_SIGNAL),
+            Map.entry("R__triggers", LEAN_TABLES));
 
     /** In the order of application. After a change, run {@code ShapeFilesTest} with {@code -Dtailrace.shape.update}. */
     static final List<Migration> ALL = List.of(
@@ -125,6 +116,7 @@ record Migration(Kind kind, int version, String description, Scope part, List<St
             repeatable("messages", Scope.ALL),
             repeatable("deletions", Scope.ALL),
             repeatable("cancel_requests", Scope.ALL),
+            repeatable("outcomes", Scope.ALL),
             repeatable("command_claims", Scope.ALL),
             repeatable("external_claims", Scope.ALL),
             repeatable("dedup_keys", Scope.ALL),

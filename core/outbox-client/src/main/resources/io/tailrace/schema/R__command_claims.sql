@@ -263,13 +263,14 @@ CREATE OR REPLACE FUNCTION ${schema}.stamp_waiting(
 $sql$;
 
 -- Marks a command as dead. With p_halts its key stops until an operator acts. One statement does both, so no later
--- command can run before the router learns of the dead letter.
+-- command can run before the router learns of the dead letter. Every death passes here, also one that the router decides.
 CREATE OR REPLACE FUNCTION ${schema}.stamp_dead(
         p_id uuid, p_turn integer, p_claim_xid bigint, p_place bigint, p_used integer, p_reason text, p_error text, p_halts boolean)
     RETURNS TABLE (turn integer, attempts integer, place bigint, wait_ms bigint, not_before_ms bigint, first_failed_ms bigint,
         failed_ms bigint)
-    LANGUAGE sql VOLATILE SET search_path = pg_catalog, pg_temp AS $sql$
-    UPDATE ${command} c SET
+    LANGUAGE plpgsql VOLATILE SET search_path = pg_catalog, pg_temp AS $sql$
+BEGIN
+    RETURN QUERY UPDATE ${command} c SET
             status = 'DEAD',
             turn = greatest(c.turn, p_turn) + 1,
             attempts = c.attempts + p_used,
@@ -286,6 +287,10 @@ CREATE OR REPLACE FUNCTION ${schema}.stamp_dead(
             AND pg_current_xact_id_if_assigned()::text::bigint = p_claim_xid
         RETURNING c.turn, c.attempts, c.place, 0::bigint, NULL::bigint, ${schema}.millis(c.first_failed_at),
             ${schema}.millis(c.failed_at);
+    IF FOUND THEN
+        PERFORM ${schema}.insert_on_dead(p_id);
+    END IF;
+END
 $sql$;
 
 -- The same, without stopping the key.
@@ -339,7 +344,8 @@ BEGIN
 END
 $sql$;
 
--- claim_command calls these functions with the caller's privileges, so running executors need the grants in this transaction.
+-- claim_command and stamp_dead call these functions with the caller's privileges, so running executors need the grants in this
+-- transaction.
 DO $sql$
 DECLARE
     claimer text;
@@ -351,6 +357,7 @@ BEGIN
     LOOP
         EXECUTE pg_catalog.format('GRANT EXECUTE ON FUNCTION %I.await_callers(uuid) TO %s', ${schema_text}, claimer);
         EXECUTE pg_catalog.format('GRANT EXECUTE ON FUNCTION %I.cancel_claimed TO %s', ${schema_text}, claimer);
+        EXECUTE pg_catalog.format('GRANT EXECUTE ON FUNCTION %I.insert_on_dead(uuid) TO %s', ${schema_text}, claimer);
     END LOOP;
 END
 $sql$;

@@ -10,6 +10,7 @@ GRANT EXECUTE ON FUNCTION
     ${schema}.emit(text, text, json, bytea, text, json, integer, text, text, text, text, text, text, uuid),
     ${schema}.cancel_command(uuid),
     ${schema}.request_cancel(uuid),
+    ${schema}.command_state(uuid),
     ${schema}.reschedule_command(uuid, timestamptz),
     ${schema}.run_command_now(uuid),
     ${schema}.replace_command(uuid, json, timestamptz),

@@ -39,6 +39,9 @@ class RolesTest {
                     List.of(
                             "SELECT 1 WHERE (SELECT scheduled FROM tailrace.schedule_command('x', 'invoice', 'ignore')) = :id")),
             Map.entry(
+                    "Read the state of any command by its id, without its payload or error",
+                    List.of("SELECT 1 FROM tailrace.command_state(:id) WHERE state = 'WAITING'")),
+            Map.entry(
                     "Cancel, move, replace, requeue or skip any command by its id",
                     List.of(
                             "SELECT 1 WHERE tailrace.cancel_command(:id) = 'OK'",

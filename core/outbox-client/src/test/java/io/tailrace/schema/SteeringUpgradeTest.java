@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tailrace.client.CancelResult;
 import io.tailrace.client.Command;
+import io.tailrace.client.CommandState;
 import io.tailrace.client.Commands;
 import io.tailrace.client.OnDuplicate;
 import io.tailrace.client.TailraceClient;
@@ -39,10 +40,13 @@ class SteeringUpgradeTest {
                     GRANT USAGE ON SCHEMA tailrace TO %1$s;
                     GRANT SELECT, UPDATE ON tailrace.internal_command TO %1$s;
                     GRANT EXECUTE ON FUNCTION tailrace.cancel_command, tailrace.schedule_command TO %1$s;
-                    GRANT EXECUTE ON FUNCTION tailrace.claim_command TO %2$s;
+                    GRANT EXECUTE ON FUNCTION tailrace.claim_command,
+                        tailrace.stamp_dead(uuid, integer, bigint, bigint, integer, text, text, boolean) TO %2$s;
                     SET ROLE %1$s""".formatted(role, allMayClaim ? "PUBLIC" : role));
             assertThatThrownBy(() -> commands.schedule(connection, queued)).hasMessageContaining("db migrate");
             assertThatThrownBy(() -> commands.requestCancel(connection, UUID.randomUUID()))
+                    .hasMessageContaining("db migrate");
+            assertThatThrownBy(() -> commands.state(connection, UUID.randomUUID()))
                     .hasMessageContaining("db migrate");
 
             SchemaTestDatabase.migrate(stack);
@@ -54,6 +58,17 @@ class SteeringUpgradeTest {
                                     + "', 's', 'k', 1, 0, NULL, false, 60000)"))
                     .containsExactly("RUN");
             assertThat(commands.requestCancel(connection, id)).isEqualTo(CancelResult.OK);
+
+            UUID job = commands.schedule(connection, queued.onDead("a-failed"));
+            SchemaJdbc.run(
+                    connection,
+                    "SELECT tailrace.stamp_dead('%s', 0, pg_current_xact_id()::text::bigint, 1, 1, 'rejected', 'no', false)"
+                            .formatted(job));
+            assertThat(commands.state(connection, job).map(CommandState::state)).contains(CommandState.State.DEAD);
+            assertThat(SchemaTestDatabase.rows(
+                            connection, "SELECT causation_id FROM tailrace.internal_command WHERE status = 'PENDING'"))
+                    .as("a role without INSERT gets the command for a death")
+                    .containsExactly(job.toString());
         } finally {
             stack.execute("DROP OWNED BY " + role, "DROP ROLE " + role);
         }

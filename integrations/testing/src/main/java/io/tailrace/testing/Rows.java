@@ -61,6 +61,9 @@ final class Rows {
             UPDATE %s SET run_at = run_at + ? * interval '1 microsecond', not_before = not_before + ? * interval '1 microsecond'
             WHERE id = ? RETURNING id""";
 
+    private static final String REDATE_ON_DEAD =
+            "UPDATE %s SET run_at = ? WHERE causation_id = ? AND created_at >= ? RETURNING id";
+
     private final TableNames names;
     private final String commands;
     private final String outbox;
@@ -191,6 +194,21 @@ final class Rows {
         } else {
             list(connection, SHIFT_RETRY_TIME.formatted(inbox), row -> true, micros, due.channel(), due.id());
         }
+    }
+
+    /**
+     * Makes the command that a death has inserted due by the test clock, because the schema's function used the real time.
+     *
+     * @param started the real time at which the run began, whose own writes are rolled back
+     */
+    void redateOnDead(Connection connection, UUID dead, Instant started, Instant due) throws SQLException {
+        list(
+                connection,
+                REDATE_ON_DEAD.formatted(commands),
+                row -> true,
+                due.atOffset(ZoneOffset.UTC),
+                dead.toString(),
+                started.atOffset(ZoneOffset.UTC));
     }
 
     /** Returns when a waiting row is due again. */

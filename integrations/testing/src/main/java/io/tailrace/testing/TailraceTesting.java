@@ -1,6 +1,7 @@
 package io.tailrace.testing;
 
 import io.tailrace.client.Command;
+import io.tailrace.client.CommandState;
 import io.tailrace.client.OriginProvider;
 import io.tailrace.client.TailraceClient;
 import io.tailrace.contract.config.ConfigKeys;
@@ -28,6 +29,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -131,6 +133,11 @@ public final class TailraceTesting {
     /** Returns the payloads of the commands with the name and version of the type's {@code @TailraceCommand}. */
     public <T> FoundPayloads<T, ScheduledCommand> scheduled(Class<T> type) throws SQLException {
         return FoundPayloads.ofCommands(scheduled(), type, codec);
+    }
+
+    /** Returns a command's state as the application would read it, or empty if no command has this id. */
+    public Optional<CommandState> commandState(UUID id) throws SQLException {
+        return executor.read(() -> client.commands().state(connection, id));
     }
 
     /**

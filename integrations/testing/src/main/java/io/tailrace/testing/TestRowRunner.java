@@ -124,6 +124,9 @@ final class TestRowRunner {
             placed.add(row.id());
         }
         rows.shiftDueTimes(connection, row, clockOffset);
+        if (fixedTime != null && row.isCommand() && result.reason().isPresent()) {
+            rows.redateOnDead(connection, row.id(), now, fixedTime);
+        }
         // The test's transaction continues after the run, and may cancel or schedule the command.
         Rows.setLocal(connection, row.isCommand() ? "tailrace.running_command" : "tailrace.running_delivery", "");
         // Also releases the nested savepoints of the claim and the handler, which would otherwise accumulate.

@@ -3,6 +3,7 @@ package io.tailrace.spring;
 import io.tailrace.client.CancelResult;
 import io.tailrace.client.Command;
 import io.tailrace.client.CommandChange;
+import io.tailrace.client.CommandState;
 import io.tailrace.client.Event;
 import io.tailrace.client.InboxOutcome;
 import io.tailrace.client.RowType;
@@ -19,6 +20,7 @@ import java.time.Instant;
 import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.UUID;
 import javax.sql.DataSource;
 import org.springframework.dao.CannotAcquireLockException;
@@ -192,6 +194,13 @@ public class TailraceTemplate {
     /** Makes a pending command due now. */
     public CommandChange runNow(UUID id) {
         return write(connection -> client.commands().runNow(connection, id));
+    }
+
+    /** Reads a command's state, which is empty if no command has this id. Needs no transaction. */
+    public Optional<CommandState> commandState(UUID id) {
+        ConnectionCallback<Optional<CommandState>> query =
+                connection -> client.commands().state(connection, id);
+        return Objects.requireNonNull(jdbc.execute(query));
     }
 
     /**

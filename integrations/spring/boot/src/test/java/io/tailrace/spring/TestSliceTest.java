@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.client.Command;
 import io.tailrace.client.CommandChange;
+import io.tailrace.client.CommandState.State;
 import io.tailrace.client.Event;
 import io.tailrace.client.TailraceEvent;
 import io.tailrace.contract.schedule.Schedule;
@@ -135,6 +136,9 @@ class TestSliceTest {
             assertThat(clock.instant()).isAfter(Instant.now().plus(Duration.ofDays(1)));
             assertThat(testing.drain().only().outcome()).isEqualTo(Run.Outcome.COMPLETED);
             assertThat(saved()).containsExactly(1);
+            assertThat(ids)
+                    .map(id -> tailrace.commandState(id).orElseThrow().state())
+                    .containsExactly(State.COMPLETED, State.CANCELLED, State.WAITING);
             assertThat(testing.published().only().origin().causationId())
                     .isEqualTo(ids.get(0).toString());
         }

@@ -27,6 +27,7 @@ class ReferencePagesTest {
     private static final List<String> PUBLIC_FUNCTIONS = List.of(
             "emit",
             "schedule_command",
+            "command_state",
             "cancel_command",
             "request_cancel",
             "reschedule_command",
