@@ -56,6 +56,32 @@ class PausedCommandNamesTest {
     }
 
     @Test
+    void pauseOfATenantLetsOtherTenantsRun(Stack stack) throws Exception {
+        String countPaused = "SELECT count(*) FROM tailrace.internal_command WHERE hold = '%s'";
+        try (ExecutorFixture shop = ExecutorFixture.open(stack)) {
+            stack.execute("SELECT tailrace.pause_commands('ship@north'), tailrace.pause_commands('*@east')");
+            shop.executor(EffectHandlers.succeeding("ship"));
+            UUID north = shop.insert("ship", "north");
+            UUID east = shop.insert("ship", "east");
+            UUID eastern = shop.insert("ship", "eastern");
+            stack.execute("UPDATE tailrace.internal_command SET tenant_id = ordering_key");
+            shop.sendDue(north, "ship", "north", 0);
+            shop.sendDue(east, "ship", "east", 0);
+            shop.sendDue(eastern, "ship", "eastern", 0);
+            shop.awaitStatus(eastern, "COMPLETED");
+            shop.awaitAllCommitted();
+            assertThat(shop.effects(north) + shop.effects(east)).isZero();
+            shop.awaitCount(countPaused.formatted("*@east"), 1);
+
+            stack.execute("SELECT tailrace.resume_commands('*@east')");
+            shop.awaitCount(countPaused.formatted("*@east"), 0);
+            dispatch(shop, east);
+            shop.awaitStatus(east, "COMPLETED");
+            shop.awaitCount(countPaused.formatted("ship@north"), 1);
+        }
+    }
+
+    @Test
     void pauseSurvivesRestartAndResumeKeepsOrder(Stack stack) throws Exception {
         try (ExecutorFixture shop = ExecutorFixture.open(stack)) {
             stack.execute("SELECT tailrace.pause_commands('ship', 'ops', 'stocktaking')");

@@ -58,7 +58,10 @@ final class PauseVerbs {
             footer = {"  tailrace commands pause billing.charge-card --why 'bank maintenance'"})
     static final class PauseCommands extends PauseChangeVerb {
 
-        @Parameters(paramLabel = "<name>", arity = "1..*", description = "Command names, or patterns such as billing.*")
+        @Parameters(
+                paramLabel = "<name>",
+                arity = "1..*",
+                description = "Command names, or patterns such as billing.*, with @tenant for only one tenant.")
         private List<String> names;
 
         @Override
@@ -76,7 +79,10 @@ final class PauseVerbs {
             footer = {"  tailrace commands resume billing.charge-card"})
     static final class ResumeCommands extends PauseChangeVerb {
 
-        @Parameters(paramLabel = "<name>", arity = "1..*", description = "Command names, or patterns such as billing.*")
+        @Parameters(
+                paramLabel = "<name>",
+                arity = "1..*",
+                description = "Command names, or patterns such as billing.*, with @tenant for only one tenant.")
         private List<String> names;
 
         @Override
@@ -163,7 +169,8 @@ final class PauseVerbs {
                 index = "1..*",
                 arity = "0..*",
                 paramLabel = "<event>",
-                description = "Event names, or patterns such as sales.* (default: all events of the subscription).")
+                description =
+                        "Event names, or patterns such as sales.*, with @tenant for only one tenant (default: all events of the subscription).")
         private List<String> events = List.of();
 
         /** @throws UsageError if the subscription is not configured */

@@ -57,7 +57,8 @@ public final class PauseTable {
      *
      * @param scopes the pauses that the row's breakers would have, including its name; the result keeps their order
      */
-    public List<AppliedPause> find(Connection connection, String name, List<String> scopes) throws SQLException {
+    public List<AppliedPause> find(Connection connection, String name, @Nullable String tenant, List<String> scopes)
+            throws SQLException {
         Map<String, PauseEntry> names = read(
                 connection,
                 "held_names(?) WHERE kind <> ? AND (name = ANY (?) OR strpos(name, '*') > 0)",
@@ -72,7 +73,7 @@ public final class PauseTable {
         return own.stream()
                 .filter(pause -> pause.entry().kind() == PauseKind.PAUSED)
                 .findFirst()
-                .or(() -> patternOf(names, name)
+                .or(() -> patternOf(names, name, tenant)
                         .flatMap(pattern -> applied(
                                 names, pattern, isSubscription && pattern.equals(RoutePattern.ALL) ? name : pattern)))
                 .map(List::of)
@@ -88,25 +89,24 @@ public final class PauseTable {
         return !names.isEmpty()
                 && (names.containsKey(name)
                         || names.containsKey(new BreakerScope(name, tenant).text())
-                        || isPausedByPattern(names, name));
+                        || isPausedByPattern(names, name, tenant));
     }
 
-    /** Whether an operator has paused a pattern that matches the name. */
-    public boolean isPausedByPattern(Map<String, PauseEntry> names, String name) {
-        return patternOf(names, name).isPresent();
+    /** Whether an operator has paused a pattern that matches the name, for all tenants or for this one. */
+    public boolean isPausedByPattern(Map<String, PauseEntry> names, String name, @Nullable String tenant) {
+        return patternOf(names, name, tenant).isPresent();
     }
 
     /** Only an operator's pause can be a pattern. An executor pauses the text of a row's name, whatever it contains. */
-    private static Optional<String> patternOf(Map<String, PauseEntry> names, String name) {
+    private static Optional<String> patternOf(Map<String, PauseEntry> names, String name, @Nullable String tenant) {
         if (names.isEmpty()) {
             return Optional.empty();
         }
-        return NamePattern.bestWildcard(
-                names.entrySet().stream()
-                        .filter(pause -> pause.getValue().kind() == PauseKind.PAUSED)
-                        .map(Map.Entry::getKey)
-                        .toList(),
-                name);
+        return names.entrySet().stream()
+                .filter(pause -> pause.getValue().kind() == PauseKind.PAUSED)
+                .map(Map.Entry::getKey)
+                .filter(text -> text.contains("*") && BreakerScope.parse(text).covers(name, tenant))
+                .min(NamePattern.MOST_SPECIFIC_FIRST);
     }
 
     /**

@@ -122,7 +122,7 @@ public final class PauseManager implements AutoCloseable {
         Row row = Row.of(claim);
         List<String> open = new ArrayList<>();
         if (table.isPaused(names, name, row.tenant())) {
-            for (AppliedPause pause : table.find(connection, name, row.scopes())) {
+            for (AppliedPause pause : table.find(connection, name, row.tenant(), row.scopes())) {
                 if (pause.entry().kind() == PauseKind.PAUSED || enabled.isEmpty()) {
                     return Optional.of(new RowDecision.Pause(pause.hold(), null));
                 }
@@ -275,9 +275,7 @@ public final class PauseManager implements AutoCloseable {
         } else if (pause.kind() == PauseKind.BROKEN && !pause.probeDue() && breakers.needsProbe(name)) {
             table.postponeProbe(connection, name, Duration.ZERO);
         }
-        if (pause.kind() == PauseKind.BROKEN
-                && pause.probeDue()
-                && couldRun(names, BreakerScope.parse(name).name())) {
+        if (pause.kind() == PauseKind.BROKEN && pause.probeDue() && couldRun(names, BreakerScope.parse(name))) {
             Optional<UUID> probe =
                     table.probe(connection, name, config.handlerTimeout().plus(PROBE_LEASE_MARGIN));
             probe.ifPresent(
@@ -286,10 +284,11 @@ public final class PauseManager implements AutoCloseable {
         connection.commit();
     }
 
-    private boolean couldRun(Map<String, PauseEntry> names, String name) {
+    private boolean couldRun(Map<String, PauseEntry> names, BreakerScope scope) {
+        String name = scope.name();
         PauseEntry own = names.get(name);
         return (own == null || own.kind() == PauseKind.BROKEN)
-                && !table.isPausedByPattern(names, name)
+                && !table.isPausedByPattern(names, name, scope.tenant())
                 && hasEnabledHandler(name);
     }
 

@@ -5,6 +5,7 @@ import io.tailrace.contract.format.Contracts;
 import io.tailrace.contract.name.NamePattern;
 import io.tailrace.contract.name.RowName;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.contract.record.BreakerScope;
 import io.tailrace.contract.retry.RetryPolicy;
 import io.tailrace.contract.route.TopicTemplate;
 import java.util.ArrayList;
@@ -52,17 +53,23 @@ public final class IneffectiveSettings {
     /**
      * Returns a warning if pausing this name or pattern cannot stop any row.
      *
+     * @param text may end with {@code @} and a tenant
      * @param channel {@code commands}, or a subscription's name
      */
     public static Optional<String> ofPause(TailraceConfig config, String channel, String text) {
         IneffectiveSettings check = new IneffectiveSettings(config);
         String key = "the pause of " + text;
+        BreakerScope scope = BreakerScope.parse(text);
+        if (scope.tenant() != null
+                && (scope.tenant().isEmpty() || scope.tenant().contains("*"))) {
+            check.warn(key, "one tenant's exact id must follow the @; to pause all tenants, give only the name");
+        }
         if (channel.equals(Topics.COMMANDS)) {
-            check.checkCommandName(key, text, Set.of());
+            check.checkCommandName(key, scope.name(), Set.of());
         }
         config.subscriptions().stream()
                 .filter(subscription -> subscription.name().equals(channel))
-                .forEach(subscription -> check.checkEventName(key, text, subscription));
+                .forEach(subscription -> check.checkEventName(key, scope.name(), subscription));
         return check.warnings.stream().findFirst();
     }
 

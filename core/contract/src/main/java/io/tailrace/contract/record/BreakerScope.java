@@ -1,10 +1,12 @@
 package io.tailrace.contract.record;
 
+import io.tailrace.contract.name.NamePattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The rows that one circuit breaker covers.
+ * The rows that one circuit breaker covers, or one pause by an operator.
  *
+ * @param name for an operator's pause, also a {@link NamePattern}
  * @param tenant null for all rows of the name
  */
 public record BreakerScope(String name, @Nullable String tenant) {
@@ -18,7 +20,20 @@ public record BreakerScope(String name, @Nullable String tenant) {
         return at < 0 ? new BreakerScope(text, null) : new BreakerScope(text.substring(0, at), text.substring(at + 1));
     }
 
-    /** Returns the name of the open breaker's pause. A record's header may hold a tenant that PostgreSQL would refuse. */
+    /** Whether the scope includes the rows of this name and tenant. */
+    public boolean covers(String rowName, @Nullable String rowTenant) {
+        return (tenant == null || text().equals(new BreakerScope(name, rowTenant).text()))
+                && new NamePattern(name).matches(rowName);
+    }
+
+    /** Returns an SQL condition like {@link #covers}, for SQL expressions of the pause's name and the row's columns. */
+    public static String sqlCovers(String pause, String rowName, String rowTenant) {
+        String name = "split_part(%s, '%s', 1)".formatted(pause, SEPARATOR);
+        return "(%1$s IN (%2$s, %2$s || '%3$s' || %4$s) AND %5$s)"
+                .formatted(pause, name, SEPARATOR, rowTenant, NamePattern.sqlMatches(name, rowName));
+    }
+
+    /** Returns the name of the pause. A record's header may hold a tenant that PostgreSQL would refuse. */
     public String text() {
         if (tenant == null) {
             return name;

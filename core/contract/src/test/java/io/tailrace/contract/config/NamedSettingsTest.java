@@ -145,6 +145,16 @@ class NamedSettingsTest {
         assertThat(IneffectiveSettings.ofPause(config, "commands", "ledger.*")).isEmpty();
         assertThat(IneffectiveSettings.ofPause(config, "billing", "stock.*")).isPresent();
         assertThat(IneffectiveSettings.ofPause(config, "billing", "*")).isEmpty();
+        assertThat(IneffectiveSettings.ofPause(config, "commands", "mail.bulk@north"))
+                .isEmpty();
+        assertThat(IneffectiveSettings.ofPause(config, "billing", "*@ann@example.org"))
+                .isEmpty();
+        assertThat(IneffectiveSettings.ofPause(config, "billing", "stock.*@north"))
+                .isPresent();
+        assertThat(IneffectiveSettings.ofPause(config, "commands", "mail.bulk@n*"))
+                .isPresent();
+        assertThat(IneffectiveSettings.ofPause(config, "commands", "mail.bulk@"))
+                .isPresent();
     }
 
     private static List<String> warnings(Object... pathsAndValues) {

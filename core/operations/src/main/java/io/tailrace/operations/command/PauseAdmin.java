@@ -89,7 +89,8 @@ public final class PauseAdmin {
     /**
      * Pauses a name. Its rows wait, without using an attempt, until it is resumed.
      *
-     * @param name as stored in the rows, including the version, or a pattern in which {@code *} stands for any text
+     * @param name as stored in the rows, including the version, or a pattern in which {@code *} stands for any text;
+     *     followed by {@code @} and a tenant, it pauses only that tenant's rows
      * @param by the operator, stored with the pause
      * @param note the reason, stored with the pause
      * @return false if the name was already paused

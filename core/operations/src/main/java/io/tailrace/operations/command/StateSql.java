@@ -4,6 +4,7 @@ import io.tailrace.contract.config.LimitConfig;
 import io.tailrace.contract.name.NamePattern;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.contract.record.BreakerScope;
 import io.tailrace.operations.RowState;
 import io.tailrace.postgres.Sql;
 import java.sql.Connection;
@@ -79,26 +80,27 @@ public final class StateSql {
         return STATE.formatted(
                 "c.run_at",
                 LimitConfig.HOLD_PREFIX,
-                isPaused("'" + Topics.COMMANDS + "'", "c.command_name"),
+                isPaused("'" + Topics.COMMANDS + "'", "c.command_name", "c.tenant_id"),
                 tables.qualified(tables.internalCommand()),
                 "true",
                 limits.all().stream().anyMatch(LimitView.Limit::isBinding) ? isDelayed : "false");
     }
 
-    /** Likewise for the inbox row {@code c}. It has no tenant, so it is limited only once a limit has parked it. */
+    /** Likewise for the inbox row {@code c}. It has no tenant, so a limit or a tenant's pause shows only once it holds the row. */
     public String ofInboxRow() {
         return STATE.formatted(
                 "c.created_at",
                 LimitConfig.HOLD_PREFIX,
-                isPaused("c.subscription", "c.event_name"),
+                isPaused("c.subscription", "c.event_name", "NULL"),
                 tables.qualified(TableNames.DELIVERY),
                 "w.subscription = c.subscription AND w.source = c.source",
                 "false");
     }
 
-    private String isPaused(String channel, String name) {
+    private String isPaused(String channel, String name, String tenant) {
         return seesPauses
-                ? IS_PAUSED.formatted(tables.qualified("pause"), channel, NamePattern.sqlMatches("p.name", name))
+                ? IS_PAUSED.formatted(
+                        tables.qualified("pause"), channel, BreakerScope.sqlCovers("p.name", name, tenant))
                 : "false";
     }
 }

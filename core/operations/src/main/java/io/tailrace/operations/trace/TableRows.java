@@ -4,9 +4,9 @@ import io.tailrace.contract.config.LimitConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
-import io.tailrace.contract.name.NamePattern;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.contract.record.BreakerScope;
 import io.tailrace.contract.record.PauseKind;
 import io.tailrace.operations.OperatorDatabase;
 import io.tailrace.operations.RowState;
@@ -221,7 +221,7 @@ final class TableRows {
                         STATE.formatted(
                                 channel.equals(Topics.COMMANDS) ? states.ofCommand() : states.ofInboxRow(),
                                 tables.qualified("pause"),
-                                NamePattern.sqlMatches("p.name", "c.name")));
+                                BreakerScope.sqlCovers("p.name", "c.name", "c.tenant_id")));
         List<Object> parameters = new ArrayList<>(List.of(channel, config.ceSource()));
         parameters.addAll(values);
         return Sql.list(connection, sql, mapper, parameters.toArray());

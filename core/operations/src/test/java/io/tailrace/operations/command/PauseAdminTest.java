@@ -5,11 +5,13 @@ import static org.assertj.core.api.Assertions.tuple;
 
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.record.PauseKind;
+import io.tailrace.operations.RowState;
 import io.tailrace.operations.TableFixture;
 import io.tailrace.postgres.Sql;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import java.sql.Connection;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 @RealParts
@@ -71,6 +73,22 @@ class PauseAdminTest {
         assertThat(billing.resume("sales.order")).isTrue();
         assertThat(billing.resume("*")).isTrue();
         assertThat(billing.list()).isEmpty();
+    }
+
+    @Test
+    void pauseOfATenantShowsOnlyInItsRows(Stack stack) throws Exception {
+        SourceConfig source = TableFixture.on(stack).config.source();
+        stack.execute("""
+                INSERT INTO tailrace.internal_command (command_name, tenant_id)
+                SELECT name, tenant FROM unnest('{mail,ship}'::text[]) name, unnest('{north,a@b,south,NULL}'::text[]) tenant""");
+        new PauseAdmin(source).pause("mail@north", "ops", "");
+        new PauseAdmin(source).pause("*@a@b", "ops", "");
+
+        assertThat(new CommandAdmin(source)
+                        .list(new CommandAdmin.Filter(Optional.empty(), Optional.empty(), Optional.empty(), 10)))
+                .filteredOn(row -> row.state() == RowState.PAUSED)
+                .extracting(row -> row.name() + " " + row.tenant().orElse(""))
+                .containsExactlyInAnyOrder("mail north", "mail a@b", "ship a@b");
     }
 
     @Test

@@ -62,9 +62,9 @@ public final class NamesPage {
 
     record PausedName(String channel, Pause pause) {
 
-        /** Only a circuit breaker pauses a name for one tenant. */
+        /** A name without a handler is the row's text, whatever it contains. */
         BreakerScope scope() {
-            return pause.kind() == PauseKind.BROKEN
+            return pause.kind() != PauseKind.MISSING
                     ? BreakerScope.parse(pause.name())
                     : new BreakerScope(pause.name(), null);
         }
@@ -137,6 +137,7 @@ public final class NamesPage {
                 label(
                         span("Name (* for any text)"),
                         input().withName("name").attr("autocapitalize", "off").isRequired()),
+                Ui.field(visit.request(), "Only for the tenant", "tenant"),
                 Ui.field(visit.request(), "Why", "why"));
         return div(
                 source.heading(),
@@ -197,7 +198,7 @@ public final class NamesPage {
         BreakerScope scope = paused.scope();
         String tenant = Objects.requireNonNullElse(scope.tenant(), "");
         DomContent link = scope.name().contains("*")
-                ? Ui.link(scope.name(), "rows", Map.of("name", scope.name(), "status", "pending"))
+                ? Ui.link(scope.name(), "rows", Map.of("name", scope.name(), "tenant", tenant, "status", "pending"))
                 : Ui.link(scope.name(), "commands", source.with(Map.of("name", scope.name(), "tenant", tenant)));
         return each(
                 paused.channel().equals(Topics.COMMANDS) ? link : Ui.name(scope.name()),
@@ -209,7 +210,9 @@ public final class NamesPage {
     private Routes.ActionResult change(Request request, boolean isPause) {
         SourceChoice source = SourceChoice.of(backend, request);
         String channel = request.required("channel");
-        String name = request.required("name");
+        String name = new BreakerScope(
+                        request.required("name"), request.parameter("tenant").orElse(null))
+                .text();
         String why = request.parameter("why").orElse("");
         List<String> channels = KafkaProgress.executorChannels(backend.config());
         if (!channels.contains(channel)) {

@@ -140,6 +140,8 @@ class FlowPagesTest {
             stack.execute("SELECT tailrace.hold_name('commands', 'mail@north', 'broken', NULL, NULL, 1000)");
             send(console, "POST", "name-pause", "channel=commands&name=sales.*");
             shows(console, "names", "", "commands?name=mail&amp;tenant=north", "rows?name=sales.*&amp;status=pending");
+            send(console, "POST", "name-pause", "channel=commands&name=*&tenant=east");
+            shows(console, "names", "", "value=\"*@east\"", "rows?name=*&amp;status=pending&amp;tenant=east");
         }
     }
 

@@ -66,8 +66,9 @@ final class SwarmOperator implements AutoCloseable {
             SELECT FROM (SELECT id, tenant_id FROM tailrace.internal_command UNION ALL SELECT id, tenant_id FROM tailrace.outbox) r
             WHERE id = '%s' AND tenant_id IS DISTINCT FROM '%s'""";
 
-    private static final String PAUSE_OR_RESUME =
-            "SELECT tailrace.%1$s_commands('swarm.*'), tailrace.%1$s_events('%2$s'), tailrace.%1$s_events('%3$s')";
+    private static final String PAUSE_OR_RESUME = """
+            SELECT tailrace.%1$s_commands('swarm.*'), tailrace.%1$s_events('%2$s'), tailrace.%1$s_events('%3$s'),
+                tailrace.%1$s_commands('swarm.*@tenant-0'), tailrace.%1$s_events('%2$s', '*@tenant-1')""";
 
     private static final List<String> SCHEDULE_FUNCTIONS =
             List.of("pause_schedule", "resume_schedule", "run_schedule_now");
