@@ -17,13 +17,11 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
-import java.util.function.BinaryOperator;
-import java.util.function.Function;
 
 /**
  * Counts and lists the pending commands of one database, and counts the finished ones. No index covers names or due
  * times, so this class scans the table in short statements, last pages first, and stops at a time limit. A row that
- * changes during the scan may be missed or counted twice. Thread-safe.
+ * moves to another page between two statements may be missed or counted twice. Thread-safe.
  */
 public final class PendingCommands {
 
@@ -44,11 +42,7 @@ public final class PendingCommands {
 
     private static final String COUNT = """
             SELECT command_name, state, count(*), min(due_at), clock_timestamp(), is_held
-            FROM (%s) AS c WHERE status = 'PENDING' AND (? OR tenant_id = ?) GROUP BY 1, 2, is_held LIMIT ?""";
-
-    private static final String COUNT_FINISHED = """
-            SELECT command_name, count(*) FILTER (WHERE status = 'DEAD'), count(*) FILTER (WHERE status = 'COMPLETED')
-            FROM (%s) AS c WHERE status IN ('DEAD', 'COMPLETED') AND (? OR tenant_id = ?) GROUP BY 1 LIMIT ?""";
+            FROM (%s) AS c WHERE status = ANY (?::text[]) AND (? OR tenant_id = ?) GROUP BY 1, 2, is_held LIMIT ?""";
 
     private static final String LIST = """
             SELECT id, ordering_key, state, due_at, attempts, tenant_id FROM (%s) AS c WHERE status = 'PENDING'
@@ -84,14 +78,6 @@ public final class PendingCommands {
         }
     }
 
-    /** The rows of a name that upkeep has not deleted yet. */
-    public record FinishedCounts(String name, long dead, long completed) {
-
-        private FinishedCounts plus(FinishedCounts other) {
-            return new FinishedCounts(name, dead + other.dead, completed + other.completed);
-        }
-    }
-
     /** @param dueAt at most the end of the year 9999 */
     public record Pending(
             UUID id, Optional<String> key, Optional<String> tenant, RowState state, Instant dueAt, int attempts) {}
@@ -102,27 +88,20 @@ public final class PendingCommands {
     }
 
     public Scan<NameCounts> countByName(Optional<String> tenant) {
-        int maxGroups = MAX_NAMES * RowState.PENDING.size() * 2 + 1;
+        return count(tenant, "{PENDING}");
+    }
+
+    /** Also counts the dead and completed commands. That is slower, but all counts are of the same moment. */
+    public Scan<NameCounts> countWithFinished(Optional<String> tenant) {
+        return count(tenant, "{PENDING,DEAD,COMPLETED}");
+    }
+
+    private Scan<NameCounts> count(Optional<String> tenant, String statuses) {
+        int maxGroups = MAX_NAMES * RowState.values().length * 2 + 1;
         Scan<NameCounts> ranges =
-                scan(COUNT, PendingCommands::mapCounts, tenant.isEmpty(), tenant.orElse(""), maxGroups);
-        return sumByName(ranges, NameCounts::name, NameCounts::plus);
-    }
-
-    /** Has a scan of its own, so that finished rows do not use up the time limit of {@link #countByName}. */
-    public Scan<FinishedCounts> countFinishedByName() {
-        return countFinishedByName(Optional.empty());
-    }
-
-    public Scan<FinishedCounts> countFinishedByName(Optional<String> tenant) {
-        Sql.RowMapper<FinishedCounts> mapper =
-                row -> new FinishedCounts(row.getString(1), row.getLong(2), row.getLong(3));
-        Scan<FinishedCounts> ranges = scan(COUNT_FINISHED, mapper, tenant.isEmpty(), tenant.orElse(""), MAX_NAMES + 1);
-        return sumByName(ranges, FinishedCounts::name, FinishedCounts::plus);
-    }
-
-    private static <T> Scan<T> sumByName(Scan<T> ranges, Function<T, String> name, BinaryOperator<T> sum) {
-        Map<String, T> names = new TreeMap<>();
-        ranges.items().forEach(range -> names.merge(name.apply(range), range, sum));
+                scan(COUNT, PendingCommands::mapCounts, statuses, tenant.isEmpty(), tenant.orElse(""), maxGroups);
+        Map<String, NameCounts> names = new TreeMap<>();
+        ranges.items().forEach(range -> names.merge(range.name(), range, NameCounts::plus));
         return new Scan<>(
                 names.values().stream().limit(MAX_NAMES).toList(),
                 ranges.isComplete() && names.size() <= MAX_NAMES,

@@ -12,7 +12,9 @@ import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import java.sql.Connection;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -54,8 +56,9 @@ class PendingCommandsTest {
         table.insertCommand(7, "DEAD", null, "now()");
         table.insertCommand(8, "DEAD", null, "now()");
         table.insertCommand(9, "CANCELLED", "1 hour", "now()");
-        assertThat(commands.countFinishedByName().items())
-                .containsExactly(new PendingCommands.FinishedCounts("mail", 2, 1));
+        assertThat(commands.countWithFinished(Optional.empty()).items())
+                .flatExtracting(PendingCommandsTest::pendingDeadAndCompleted)
+                .containsExactly(5L, 2L, 1L);
         assertThat(commands.list("mail", Optional.of("k"), Optional.empty(), Optional.empty())
                         .items())
                 .extracting(Pending::state)
@@ -74,11 +77,18 @@ class PendingCommandsTest {
         assertThat(commands.countByName(Optional.of("north")).items())
                 .extracting(name -> name.counts().count(CommandInfo.Status.PENDING))
                 .containsExactly(1L);
-        assertThat(commands.countFinishedByName(Optional.of("north")).items())
-                .containsExactly(new PendingCommands.FinishedCounts("mail", 1, 0));
+        assertThat(commands.countWithFinished(Optional.of("north")).items())
+                .flatExtracting(PendingCommandsTest::pendingDeadAndCompleted)
+                .containsExactly(1L, 1L, 0L);
         String timeout =
                 OperatorDatabase.forConsole(reader).one("reading", "SHOW statement_timeout", row -> row.getString(1));
         assertThat(timeout).isEqualTo("2s");
+    }
+
+    private static List<Long> pendingDeadAndCompleted(PendingCommands.NameCounts name) {
+        return Stream.of(CommandInfo.Status.PENDING, CommandInfo.Status.DEAD, CommandInfo.Status.COMPLETED)
+                .map(name.counts()::count)
+                .toList();
     }
 
     @Test

@@ -17,7 +17,7 @@ import io.tailrace.console.web.Visit;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.operations.RowState;
-import io.tailrace.operations.command.PendingCommands.FinishedCounts;
+import io.tailrace.operations.command.CommandInfo.Status;
 import io.tailrace.operations.command.PendingCommands.NameCounts;
 import io.tailrace.operations.command.PendingCommands.Scan;
 import io.tailrace.operations.status.FlowReport;
@@ -72,10 +72,12 @@ record CommandNamesPage(Backend backend) {
         Optional<String> tenant = visit.request().parameter("tenant");
         // One thread reads the database, so the short read goes first.
         List<PausedName> pauses = visit.read(NamesPage.pauses(backend, config)).orElse(List.of());
-        Counts<NameCounts> pending =
-                Counts.of(visit.read(CommandPages.counts(backend, config, tenant)), NameCounts::name);
-        Counts<FinishedCounts> finished =
-                Counts.of(visit.read(CommandPages.finishedCounts(backend, config, tenant)), FinishedCounts::name);
+        // Two reads would count a command that finishes between them twice. But in a large table, a scan of only the
+        // pending commands gets further.
+        Counts finished = Counts.of(visit.read(CommandPages.countsWithFinished(backend, config, tenant)));
+        Counts pending = finished.scan().filter(scan -> !scan.isComplete()).isPresent()
+                ? Counts.of(visit.read(CommandPages.counts(backend, config, tenant)))
+                : finished;
         Set<String> names = new TreeSet<>(pending.byName().keySet());
         state.ifPresentOrElse(
                 only -> pending.byName().values().stream()
@@ -103,7 +105,7 @@ record CommandNamesPage(Backend backend) {
                 .withClass("numbers");
     }
 
-    private static List<DomContent> pendingCells(Map<String, String> filter, String name, Counts<NameCounts> pending) {
+    private static List<DomContent> pendingCells(Map<String, String> filter, String name, Counts pending) {
         List<DomContent> cells = new ArrayList<>();
         for (RowState state : RowState.PENDING) {
             String address = address("commands", filter, Map.of("state", state.text()));
@@ -122,13 +124,12 @@ record CommandNamesPage(Backend backend) {
                 : text(Ui.duration(wait));
     }
 
-    private static List<DomContent> finishedCells(
-            Map<String, String> filter, String name, Counts<FinishedCounts> finished) {
+    private static List<DomContent> finishedCells(Map<String, String> filter, String name, Counts finished) {
         String dead = address("dead-letters", filter, Map.of("channel", Topics.COMMANDS));
         String completed = address("rows", filter, Map.of("kind", "commands", "status", "completed"));
         return List.of(
-                finished.cell(name, FinishedCounts::dead, dead),
-                finished.cell(name, FinishedCounts::completed, completed));
+                finished.cell(name, counts -> counts.counts().count(Status.DEAD), dead),
+                finished.cell(name, counts -> counts.counts().count(Status.COMPLETED), completed));
     }
 
     private static String address(String path, Map<String, String> filter, Map<String, String> further) {
@@ -138,18 +139,18 @@ record CommandNamesPage(Backend backend) {
     }
 
     /** @param scan empty until the table has been read */
-    private record Counts<T>(Optional<Scan<T>> scan, Map<String, T> byName) {
+    private record Counts(Optional<Scan<NameCounts>> scan, Map<String, NameCounts> byName) {
 
-        static <T> Counts<T> of(Optional<Scan<T>> scan, Function<T, String> name) {
-            return new Counts<>(
+        static Counts of(Optional<Scan<NameCounts>> scan) {
+            return new Counts(
                     scan,
                     scan.stream()
                             .flatMap(found -> found.items().stream())
-                            .collect(Collectors.toMap(name, item -> item)));
+                            .collect(Collectors.toMap(NameCounts::name, item -> item)));
         }
 
         /** An incomplete scan gives a lower bound, and never a zero. */
-        DomContent cell(String name, Function<T, Long> column, String address) {
+        DomContent cell(String name, Function<NameCounts, Long> column, String address) {
             boolean isExact = scan.filter(Scan::isComplete).isPresent();
             long count = Optional.ofNullable(byName.get(name)).map(column).orElse(0L);
             if (count == 0) {

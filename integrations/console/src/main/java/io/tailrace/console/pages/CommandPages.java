@@ -21,7 +21,6 @@ import io.tailrace.console.web.Visit;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.operations.RowState;
 import io.tailrace.operations.command.PendingCommands;
-import io.tailrace.operations.command.PendingCommands.FinishedCounts;
 import io.tailrace.operations.command.PendingCommands.NameCounts;
 import io.tailrace.operations.command.PendingCommands.Pending;
 import io.tailrace.operations.command.PendingCommands.Scan;
@@ -65,12 +64,12 @@ public final class CommandPages {
                 () -> table(backend, source).countByName(tenant));
     }
 
-    static Snapshot<Scan<FinishedCounts>> finishedCounts(
+    static Snapshot<Scan<NameCounts>> countsWithFinished(
             Backend backend, SourceConfig source, Optional<String> tenant) {
         return backend.fromCommandTable(
                 source,
-                List.of("finished commands", tenant),
-                () -> table(backend, source).countFinishedByName(tenant));
+                List.of("all commands", tenant),
+                () -> table(backend, source).countWithFinished(tenant));
     }
 
     private static PendingCommands table(Backend backend, SourceConfig source) {

@@ -146,6 +146,21 @@ class FlowPagesTest {
     }
 
     @Test
+    void countsACommandOnceThatFinishesBetweenTwoReads(Stack stack) throws Exception {
+        TailraceConfig config = config(
+                stack,
+                stack.bootstrapServers(),
+                List.of(source(stack, "west", stack.postgres().port())));
+        try (Console console = new Console(config, WRITABLE, MutableClock.at(Instant.now()))) {
+            shows(console, "", "", "is 3 h late, with 1 due");
+            stack.execute("UPDATE tailrace.internal_command SET status = 'COMPLETED', completed_at = now()");
+
+            shows(console, "commands", "", "status=completed");
+            assertThat(send(console, "GET", "commands", "").body()).doesNotContain("state=due");
+        }
+    }
+
+    @Test
     void showsAndChangesASchedule(Stack stack) throws Exception {
         TailraceConfig config = config(
                 stack,

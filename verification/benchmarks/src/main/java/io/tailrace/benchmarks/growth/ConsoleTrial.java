@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
@@ -219,7 +220,7 @@ final class ConsoleTrial {
         PendingCommands commands = new PendingCommands(trial.config().source(), LOAD_TIMEOUT);
         double total = refreshes
                 .plus(measureScan(commands::countByName))
-                .plus(measureScan(commands::countFinishedByName))
+                .plus(measureScan(() -> commands.countWithFinished(Optional.empty())))
                 .total();
         int cores = Runtime.getRuntime().availableProcessors();
         print("\t10 tabs cost %.1f ms of CPU per second: %.2f %% of %d cores", total, total / 10 / cores, cores);
