@@ -48,6 +48,27 @@ test('a running command can only be cancelled, and then shows that it will not b
   await expect(link(page, 'Cancel…')).toHaveCount(0);
 });
 
+test('cancel the selected commands, and then all', async ({page}) => {
+  const name = 'mail.campaign';
+  const [first, second] = await schedule(name, 60, '1 day');
+  await sql("UPDATE tailrace.internal_command SET run_at = now() + interval '1 hour' WHERE id IN ($1, $2)", first.id, second.id);
+  await open(page, `commands?name=${name}`);
+  await page.getByLabel(`Select ${first.id}`).check();
+  await page.getByLabel(`Select ${second.id}`).check();
+  await photograph(page, 'commands-selected');
+  await button(page, 'Cancel selected…').click();
+  await expect(page.locator('tbody tr')).toHaveCount(2);
+  await photograph(page, 'commands-cancel-selected');
+  await button(page, 'Cancel 2 commands').click();
+  await expect(notice(page)).toContainText('2 commands: 2 cancelled.');
+  await expect(rows(page, first.id)).toHaveCount(0);
+
+  await button(page, 'Cancel all…').click();
+  await button(page, 'Cancel 58 commands').click();
+  await expect(page.getByRole('main')).toContainText('No pending command matches');
+  expect(await commands(name, 'CANCELLED')).toBe(60);
+});
+
 test('pause and resume a name', async ({page}) => {
   const name = 'report.build';
   await open(page, 'names');

@@ -75,6 +75,9 @@ test('a telephone leads from the rows of a tenant to a story', async ({browse}) 
 test('a search for a tenant leads to its dead letters', async ({browse}) => {
   const page = await home(browse);
   await search(page, 'north');
+  await expect(page.getByRole('heading', {name: 'north is a tenant'})).toBeVisible();
+  await expect(page.getByRole('main')).not.toContainText('No row has');
+  await photograph(page, 'story-tenant');
   await link(page, 'See its dead letters').click();
   await expect(page.locator('tbody tr')).toHaveText([/^2 rowsmail.send-confirmation/]);
 });

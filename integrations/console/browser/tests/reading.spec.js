@@ -16,6 +16,7 @@ async function everyPage() {
     ['keys', 'keys', 'account-7'],
     ['commands', 'commands', 'mail.remind'],
     ['commands-of-name', 'commands?name=ledger.post', 'account-7'],
+    ['commands-cancel', 'commands-cancel?name=print.label&all=true', 'Cancel 2 commands'],
     ['command', `command?id=${await idOf('print.label', 'PENDING')}`, 'Cancel command'],
     ['schedules', 'schedules', 'never matches'],
     ['schedule', 'schedule?name=year-end', '2190-01-01 02:00:00 +01:00'],

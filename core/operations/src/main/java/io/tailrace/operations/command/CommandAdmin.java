@@ -13,11 +13,13 @@ import io.tailrace.operations.RowState;
 import io.tailrace.operations.command.CommandInfo.Delivery;
 import io.tailrace.operations.command.CommandInfo.Status;
 import io.tailrace.operations.command.CommandInfo.Timing;
+import io.tailrace.postgres.Commits;
 import io.tailrace.postgres.Sql;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.OffsetDateTime;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
@@ -201,6 +203,21 @@ public final class CommandAdmin {
     /** Cancels a pending command. If it is running, it is not retried. */
     public Cancellation requestCancel(UUID id) {
         return change("cancelling a command", connection -> CancelRequests.request(connection, tables, id));
+    }
+
+    /** Cancels several commands in one transaction, so that none of them runs because another has freed its key. */
+    public List<Cancellation> requestCancel(List<UUID> ids) {
+        return database.call("cancelling commands", connection -> {
+            connection.setAutoCommit(false);
+            List<Cancellation> results = new ArrayList<>();
+            for (UUID id : ids) {
+                results.add(CancelRequests.request(connection, tables, id));
+            }
+            if (!isDryRun) {
+                Commits.commit(connection);
+            }
+            return results;
+        });
     }
 
     /** Returns those of the commands whose cancellation waits for the end of their run. */

@@ -110,6 +110,11 @@ public final class PendingCommands {
 
     /** Returns the {@link #MAX_ROWS} commands of an exact name that are due first. */
     public Scan<Pending> list(String name, Optional<String> key, Optional<String> tenant, Optional<RowState> state) {
+        return list(name, key, tenant, state, MAX_ROWS);
+    }
+
+    public Scan<Pending> list(
+            String name, Optional<String> key, Optional<String> tenant, Optional<RowState> state, int limit) {
         Sql.RowMapper<Pending> mapper = row -> new Pending(
                 row.getObject(1, UUID.class),
                 Optional.ofNullable(row.getString(2)),
@@ -128,10 +133,10 @@ public final class PendingCommands {
                 tenant.orElse(""),
                 state.isEmpty(),
                 stateText,
-                MAX_ROWS);
+                limit);
         Comparator<Pending> order = Comparator.comparing(Pending::dueAt).thenComparing(Pending::id);
         return new Scan<>(
-                ranges.items().stream().sorted(order).limit(MAX_ROWS).toList(), ranges.isComplete(), ranges.duration());
+                ranges.items().stream().sorted(order).limit(limit).toList(), ranges.isComplete(), ranges.duration());
     }
 
     private <T> Scan<T> scan(String query, Sql.RowMapper<T> mapper, Object... parameters) {

@@ -2,6 +2,7 @@ package io.tailrace.console.pages;
 
 import static j2html.TagCreator.code;
 import static j2html.TagCreator.div;
+import static j2html.TagCreator.each;
 import static j2html.TagCreator.label;
 import static j2html.TagCreator.option;
 import static j2html.TagCreator.p;
@@ -51,6 +52,7 @@ public final class CommandPages {
                         ? list(visit)
                         : new CommandNamesPage(backend).show(visit));
         new CommandChangePage(backend).register(routes);
+        new CancelSelectionPage(backend).register(routes);
     }
 
     static Snapshot<Scan<NameCounts>> counts(Backend backend, SourceConfig source) {
@@ -90,6 +92,27 @@ public final class CommandPages {
                         code(Ui.commandLine(source.command("commands", "count"))));
     }
 
+    /** Reads the first commands that match a list's filter. */
+    static Snapshot<Scan<Pending>> pending(Backend backend, Request request, int limit) {
+        SourceConfig source = SourceChoice.of(backend, request).config();
+        String name = request.required("name");
+        Optional<String> key = request.parameter("key");
+        Optional<String> tenant = request.parameter("tenant");
+        Optional<RowState> state = request.parameter("state").map(CommandPages::pendingState);
+        return backend.fromCommandTable(
+                source,
+                List.of("commands", name, key, tenant, state, limit),
+                () -> table(backend, source).list(name, key, tenant, state, limit));
+    }
+
+    static List<String> listCommand(Request request, SourceChoice source) {
+        List<String> command = source.command("commands", "list", "--status", "pending");
+        for (String name : List.of("name", "key", "tenant")) {
+            request.parameter(name).ifPresent(value -> command.add("--" + name + "=" + value));
+        }
+        return command;
+    }
+
     private Page list(Visit visit) {
         Request request = visit.request();
         SourceChoice source = SourceChoice.of(backend, request);
@@ -97,18 +120,12 @@ public final class CommandPages {
         Optional<String> key = request.parameter("key");
         Optional<String> tenant = request.parameter("tenant");
         Optional<RowState> state = request.parameter("state").map(CommandPages::pendingState);
-        Snapshot<Scan<Pending>> rows = backend.fromCommandTable(
-                source.config(),
-                List.of("commands", name, key, tenant, state),
-                () -> table(backend, source.config()).list(name, key, tenant, state));
-        List<String> command = source.command("commands", "list", "--status", "pending", "--name=" + name);
-        key.ifPresent(value -> command.add("--key=" + value));
-        tenant.ifPresent(value -> command.add("--tenant=" + value));
+        Snapshot<Scan<Pending>> rows = pending(backend, request, PendingCommands.MAX_ROWS);
         List<NamesPage.PausedName> pauses =
                 visit.read(NamesPage.pauses(backend, source.config())).orElse(List.of());
         return Page.still(
                 "Commands: " + name + source.suffix(),
-                command,
+                listCommand(request, source),
                 p(
                                 NamesPage.marks(pauses, name, tenant),
                                 text("This list has the pending commands."),
@@ -133,7 +150,13 @@ public final class CommandPages {
                         stateChoice(state)),
                 visit.show(
                         rows,
-                        scan -> div(partialNotice(source, scan), rows(visit, source, scan.items()))
+                        scan -> div(
+                                        partialNotice(source, scan),
+                                        Ui.when(
+                                                !visit.readOnly()
+                                                        && !scan.items().isEmpty(),
+                                                CancelSelectionPage.buttons(request, source)),
+                                        rows(visit, source, scan.items()))
                                 .condWith(
                                         scan.items().size() == PendingCommands.MAX_ROWS,
                                         p("Only the " + PendingCommands.MAX_ROWS + " that are due first are shown."))));
@@ -159,7 +182,9 @@ public final class CommandPages {
         Map<String, String> fields = source.with(listFilter(visit.request()));
         fields.put("id", row.id().toString());
         return List.of(
-                Ui.rowLink(row.id().toString()),
+                each(
+                        Ui.when(!visit.readOnly() && !isCancelRequested, CancelSelectionPage.checkbox(row.id())),
+                        Ui.rowLink(row.id().toString())),
                 row.key().map(Ui::keyLink).orElse(text("")),
                 Ui.tenant(visit.request(), row.tenant()),
                 CommandChangePage.state(row.state(), isCancelRequested),

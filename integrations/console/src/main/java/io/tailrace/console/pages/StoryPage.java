@@ -89,8 +89,9 @@ final class StoryPage {
                 && visit.request().parameter("since").isEmpty();
         return div(
                 div(RowDetails.gaps(coverage.gaps())),
-                new StoryView(visit, story, rowDetails).render(),
-                tenantOffer(visit, story),
+                story.asTenant().equals(Story.AsTenant.NOTHING)
+                        ? new StoryView(visit, story, rowDetails).render()
+                        : tenantOffer(visit, story),
                 div(RowDetails.gaps(coverage.cuts()))
                         .condWith(
                                 !story.similarKeys().isEmpty(),
@@ -122,9 +123,6 @@ final class StoryPage {
     /** A tenant has too many rows for one story, so the lists take over. */
     private static DomContent tenantOffer(Visit visit, Story story) {
         Story.AsTenant tenant = story.asTenant();
-        if (!tenant.hasRows() && !tenant.hasDeadLetters()) {
-            return div();
-        }
         Request request = visit.request();
         String rows = Ui.address(
                 "rows",

@@ -26,7 +26,7 @@ public record Menu(Function<String, Optional<Count>> counts) {
             new Section(
                     "Rows",
                     new Tab("All rows", "rows", "row", "find"),
-                    new Tab("Commands", "commands", "command"),
+                    new Tab("Commands", "commands", "command", "commands-cancel"),
                     new Tab("Keys", "keys")),
             new Section(
                     "Dead letters",

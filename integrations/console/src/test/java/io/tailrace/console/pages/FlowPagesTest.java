@@ -161,6 +161,54 @@ class FlowPagesTest {
     }
 
     @Test
+    void cancelsOnlyTheCommandsThatTheConfirmationCounted(Stack stack) throws Exception {
+        TailraceConfig config = config(
+                stack,
+                stack.bootstrapServers(),
+                List.of(source(stack, "west", stack.postgres().port())));
+        stack.createTopic("operations", 1);
+        stack.execute(
+                """
+                INSERT INTO tailrace.internal_command (id, command_name, tenant_id, dedup_key, run_at)
+                SELECT lpad(to_hex(n), 32, '0')::uuid, 'mail', CASE n WHEN 3 THEN 'south' ELSE 'north' END, n, now() + n * interval '1 hour'
+                FROM generate_series(1, 1002) n""",
+                "UPDATE tailrace.internal_command SET claim_token = gen_random_uuid(), claimed_until = now() + interval '1 hour' WHERE id = '%s'"
+                        .formatted(new UUID(0, 1)));
+        String north = "name=mail&tenant=north";
+        try (Console console = new Console(config, WRITABLE, Clock.systemUTC())) {
+            shows(console, "commands", north, "name=\"id." + new UUID(0, 2), "Cancel selected…");
+            shows(console, "commands-cancel", north, "No command is selected");
+            String ticked = north + "&id.%s=on&id.%s=on".formatted(new UUID(0, 2), new UUID(0, 3));
+            shows(console, "commands-cancel", ticked, "Cancel 1 command<", "Only 1 of the 2 selected");
+            String all = north + "&all=true";
+            shows(
+                    console,
+                    "commands-cancel",
+                    all,
+                    "Cancel 1,000 commands",
+                    "More commands match",
+                    "1 of them is running");
+            String ids = send(console, "GET", "commands-cancel", all)
+                    .body()
+                    .replaceFirst("(?s).*name=\"ids\" value=\"([^\"]*).*", "$1");
+
+            stack.execute(
+                    "INSERT INTO tailrace.internal_command (command_name, tenant_id) VALUES ('mail', 'north')",
+                    "UPDATE tailrace.internal_command SET status = 'COMPLETED' WHERE id = '%s'"
+                            .formatted(new UUID(0, 2)));
+            assertThat(send(console, "POST", "commands-cancel", north + "&ids=" + ids + "+x")
+                            .status())
+                    .isEqualTo(400);
+            send(console, "POST", "commands-cancel", north + "&ids=" + ids);
+            shows(console, "commands-cancel", "name=mail&all=true", "Cancel 4 commands");
+        }
+        assertThat(new OperatorLog(config).latest())
+                .extracting(OperatorLog.Entry::result)
+                .containsExactly(
+                        "998 cancelled; 1 no longer pending, and not changed; 1 running, and will not be retried");
+    }
+
+    @Test
     void showsAndChangesASchedule(Stack stack) throws Exception {
         TailraceConfig config = config(
                 stack,
