@@ -185,6 +185,31 @@ class SettingsTest {
     }
 
     @Test
+    void aVariableReachesTheWebhookOfAPattern() {
+        withVariables(Map.of(
+                        "TAILRACE_EXECUTOR_WEBHOOKS_SHOP_URL", "https://shop.invalid",
+                        "TAILRACE_EXECUTOR_WEBHOOKS_MAILOUT_URL", "https://mail.invalid",
+                        "TAILRACE_EXECUTOR_WEBHOOKS_CRM_*_URL", "https://crm.invalid"))
+                .withPropertyValues(REQUIRED)
+                .withPropertyValues(
+                        "tailrace.executor.webhooks.shop.*.url=https://old.invalid",
+                        "tailrace.executor.webhooks.mail-out.url=https://old.invalid",
+                        "tailrace.executor.webhooks[mail-out.*].url=https://old.invalid",
+                        "tailrace.executor.webhooks.crm.url=https://old.invalid")
+                .run(context -> assertThat(context.getBean(TailraceConfig.class)
+                                .executor()
+                                .webhooks()
+                                .entrySet())
+                        .map(hook -> hook.getKey() + " " + hook.getValue().uri().getHost())
+                        .containsExactlyInAnyOrder(
+                                "shop.* shop.invalid",
+                                "mail-out mail.invalid",
+                                "mail-out.* old.invalid",
+                                "crm.* crm.invalid",
+                                "crm old.invalid"));
+    }
+
+    @Test
     void aVariableNeverReplacesAValueOfTheFile() throws IOException {
         Path file = Files.writeString(directory.resolve("tailrace.yml"), """
                 namespace: shop

@@ -100,9 +100,9 @@ final class PropertyNames {
         return SpellingSuggestion.of(unknown, known).map(path -> PREFIX + path);
     }
 
-    /** Removes what differs between the spellings of one name. */
+    /** Removes what differs between the spellings of one name. A shell allows no star in a variable. */
     static String uniform(String name) {
-        return name.toLowerCase(Locale.ROOT).replaceAll("[-_.\\[\\]]", "");
+        return name.toLowerCase(Locale.ROOT).replaceAll("[-_.*\\[\\]]", "");
     }
 
     private static List<String> segments(String path) {

@@ -1,6 +1,7 @@
 package io.tailrace.spring.settings;
 
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -83,17 +84,23 @@ public final class SettingsTree {
         return map;
     }
 
-    /** Spells the names of a path as the tree does, because an environment variable has no case, dots or hyphens. */
+    /**
+     * Spells the names of a path as the tree does, because an environment variable has no case, dots, hyphens or stars. It
+     * means a name rather than a pattern with the same letters.
+     */
     static List<Object> spelledAsIn(Map<String, Object> tree, List<Object> path) {
         List<Object> spelled = new ArrayList<>();
         for (Object step : path) {
             Object known = step;
             if (get(tree, spelled) instanceof Map<?, ?> map && !map.containsKey(step)) {
-                for (Object name : map.keySet()) {
-                    if (PropertyNames.uniform(name.toString()).equals(PropertyNames.uniform(step.toString()))) {
-                        known = name;
-                    }
-                }
+                String text = step.toString();
+                known = map.keySet().stream()
+                        .map(String::valueOf)
+                        .filter(name -> PropertyNames.uniform(name).equals(PropertyNames.uniform(text)))
+                        .filter(name -> name.contains("*") || !text.contains("*"))
+                        .min(Comparator.comparing(name -> name.contains("*")))
+                        .map(Object.class::cast)
+                        .orElse(step);
             }
             spelled.add(known);
         }
