@@ -133,6 +133,29 @@ class TailraceTest {
     }
 
     @Test
+    void configCheckNamesEachWebhookWithAPrivateAddressThatIsNotAllowed() throws IOException {
+        Path file = writeConfig(VALID_CONFIG + """
+                executor:
+                  webhooks:
+                    shop.*: {url: "http://127.0.0.1:8000/s3cret"}
+                    six: {url: "http://[::1]:8000"}
+                    allowed: {url: "http://127.0.0.1:8000", allow-private: true}
+                    named: {url: "https://localhost.invalid"}
+                subscriptions:
+                  crm: {events: [shop.*], webhook: {url: "http://localhost:8000"}}
+                """);
+        CliResult result = CliRunner.tailrace("config", "check", "--file-only", "-c", file.toString());
+        assertThat(result.exitCode()).isZero();
+        assertThat(result.err().lines())
+                .satisfiesExactly(
+                        line -> assertThat(line)
+                                .isEqualTo("warning: executor.webhooks.shop.* can send nothing: 127.0.0.1 is not a"
+                                        + " public address; set executor.webhooks.shop.*.allow-private: true"),
+                        line -> assertThat(line).contains("executor.webhooks.six.allow-private"),
+                        line -> assertThat(line).contains("subscriptions.crm.webhook.allow-private"));
+    }
+
+    @Test
     void configCheckAcceptsValidFileWithoutPrintingSecrets() throws IOException {
         CliResult result = CliRunner.tailrace(
                 "config", "check", "--config", writeConfig(VALID_CONFIG).toString());

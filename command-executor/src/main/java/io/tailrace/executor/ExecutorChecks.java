@@ -7,6 +7,7 @@ import io.tailrace.executor.endpoint.Endpoints;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.inbound.Receiver;
 import io.tailrace.executor.payload.RoundTrip;
+import io.tailrace.executor.webhook.AddressGuard;
 import io.tailrace.executor.webhook.WebhookHandler;
 import java.time.Clock;
 import java.util.ArrayList;
@@ -30,6 +31,11 @@ public final class ExecutorChecks {
         checks.add(() -> requireConfigured(DeclaredSettings.apply(config, handlers), handlers));
         checks.add(() -> Receiver.requireRegistry(config));
         return checks;
+    }
+
+    /** Returns what does not prevent a start, but keeps rows from running. */
+    public static List<String> warnings(TailraceConfig config) {
+        return AddressGuard.warnings(config);
     }
 
     /** Refuses handlers that would never be called or could read no payload, and settings that no handler has completed. */

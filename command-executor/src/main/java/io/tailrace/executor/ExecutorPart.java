@@ -202,6 +202,7 @@ public final class ExecutorPart implements Part {
                 .forEach((name, webhook) ->
                         webhooks.put(name, WebhookHandler.ofSubscription(name, webhook, handlers, endpoints, clock)));
         ExecutorChecks.requireConfigured(config, handlers);
+        ExecutorChecks.warnings(config).forEach(warning -> LOG.warn("The webhook {}", warning));
         DeclaredSchedules.requireStorable(config, handlers);
         receiver = Receiver.of(config, () -> routes, registry, clock).map(workers::closeOnStop);
         PeerDiscovery peers = new PeerDiscovery(config, handlers, workers.metrics);

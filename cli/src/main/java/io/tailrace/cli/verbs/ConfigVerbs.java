@@ -12,6 +12,7 @@ import io.tailrace.contract.config.ConfigReference;
 import io.tailrace.contract.config.IneffectiveSettings;
 import io.tailrace.contract.config.Problem;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.executor.ExecutorChecks;
 import io.tailrace.runtime.config.InvalidConfigException;
 import java.io.PrintWriter;
 import java.net.URI;
@@ -71,6 +72,7 @@ public final class ConfigVerbs extends Verb.Group {
                 List<String> warnings = new ArrayList<>(jars.warnings());
                 warnings.addAll(
                         IneffectiveSettings.find(loadedConfig, jars.handlers().names()));
+                warnings.addAll(ExecutorChecks.warnings(loadedConfig));
                 warnings.addAll(KafkaPropertiesValidator.warnings(loadedConfig.kafka()));
                 KafkaPropertiesValidator.destinationCodecWarning(loadedConfig.kafka())
                         .ifPresent(warnings::add);

@@ -1,7 +1,12 @@
 package io.tailrace.executor.webhook;
 
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.config.WebhookSettings;
 import java.net.InetAddress;
+import java.net.UnknownHostException;
 import java.util.Arrays;
+import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * Decides whether an IP address is public, to keep webhooks from reaching internal networks.
@@ -10,7 +15,7 @@ import java.util.Arrays;
  * ranges are not public; see IANA's special-purpose address registries. Mapped, NAT64 and 6to4 addresses are judged by
  * their embedded IPv4 address.
  */
-final class AddressGuard {
+public final class AddressGuard {
 
     private static final CidrBlock[] NON_PUBLIC_IPV4 = {
         block(8, 0),
@@ -44,6 +49,37 @@ final class AddressGuard {
     private static final CidrBlock MAPPED = block(96, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff);
 
     private AddressGuard() {}
+
+    /** Returns a warning for each webhook whose URL alone shows that the guard will refuse it. Looks no name up. */
+    public static List<String> warnings(TailraceConfig config) {
+        return Stream.of(WebhookSettings.ofCommands(config), WebhookSettings.ofSubscriptions(config))
+                .flatMap(webhooks -> webhooks.values().stream())
+                .filter(webhook -> !webhook.http().allowPrivate()
+                        && isEvidentlyPrivate(webhook.http().uri().getHost()))
+                .map(webhook -> "%1$s can send nothing: %2$s is not a public address; set %1$s.allow-private: true"
+                        .formatted(webhook.section(), webhook.http().uri().getHost()))
+                .toList();
+    }
+
+    /** @param host as a URI has validated it, so brackets hold an IPv6 address, and four numbers are bytes */
+    private static boolean isEvidentlyPrivate(String host) {
+        if (host.matches("\\d+(\\.\\d+){3}")) {
+            String[] numbers = host.split("\\.", -1);
+            byte[] address = new byte[numbers.length];
+            for (int i = 0; i < address.length; i++) {
+                address[i] = (byte) Integer.parseInt(numbers[i]);
+            }
+            return !isPublic(address);
+        }
+        try {
+            return host.startsWith("[")
+                    ? !isPublic(InetAddress.getByName(host))
+                    : host.matches("(?i)(.+\\.)?localhost\\.?");
+        } catch (UnknownHostException unknownZone) {
+            // Only an address of a local link has a zone.
+            return true;
+        }
+    }
 
     static boolean isPublic(InetAddress address) {
         return isPublic(address.getAddress());
