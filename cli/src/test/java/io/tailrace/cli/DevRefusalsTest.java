@@ -42,6 +42,22 @@ class DevRefusalsTest {
     }
 
     @Test
+    void refusesAnOwnFileThatNamesOtherServers() throws IOException {
+        Path file = Files.writeString(data.resolve("own.yml"), """
+                namespace: shop
+                source: {host: db.invalid, database: shop, user: shop}
+                kafka: {bootstrap-servers: "kafka.invalid:9092"}
+                """);
+        CliResult result = CliRunner.tailrace("dev", "--data=" + data, "--config=" + file);
+        assertThat(result.exitCode()).isEqualTo(ExitCodes.REFUSED);
+        assertThat(result.err()).contains("own.yml", "source.host", "source.user", "kafka.bootstrap-servers");
+        assertThat(data.resolve("postgres")).doesNotExist();
+        assertThat(CliRunner.tailrace("dev", "--data=" + data, "--config=" + file, "--kafka-port=19093")
+                        .err())
+                .contains("the file decides the ports");
+    }
+
+    @Test
     void rejectsKafkaPortZero() throws IOException {
         CliResult result = dev(0);
         assertThat(result.exitCode()).isEqualTo(ExitCodes.REFUSED);

@@ -2,19 +2,26 @@ package io.tailrace.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.sun.net.httpserver.HttpServer;
 import io.tailrace.cli.CliRunner.CliResult;
 import io.tailrace.cli.output.ExitCodes;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.embedded.LocalPorts;
 import io.tailrace.postgres.SessionPurpose;
 import io.tailrace.postgres.Sessions;
 import io.tailrace.runtime.config.ConfigFile;
 import io.tailrace.testkit.ChildJvm;
 import io.tailrace.testkit.TopicReader;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.awaitility.Awaitility;
@@ -82,6 +89,50 @@ class DevTest {
             dev.terminate();
             assertThat(dev.awaitExit(TIMEOUT)).isEqualTo(ExitCodes.FAILED);
             assertThat(dev.output()).noneMatch(line -> line.contains("NetworkClient that has already been closed"));
+        }
+    }
+
+    @Test
+    @Tag("long")
+    void runsTheWebhooksOfAnOwnFile(@TempDir Path servers) throws Exception {
+        List<String> posted = new CopyOnWriteArrayList<>();
+        HttpServer endpoint = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+        endpoint.createContext("/", exchange -> {
+            posted.add(String.valueOf(exchange.getRequestHeaders().getFirst("ce-type")));
+            exchange.sendResponseHeaders(204, -1);
+            exchange.close();
+        });
+        endpoint.start();
+        Path file = Files.writeString(data.resolve("tailrace.yml"), """
+                namespace: dev
+                source: {host: 127.0.0.1, port: %d, database: app, user: postgres}
+                kafka: {bootstrap-servers: "127.0.0.1:%d"}
+                router: {state-directory: '%s'}
+                http: {enabled: false}
+                executor:
+                  webhooks:
+                    shop.*: {url: "http://127.0.0.1:%d/jobs", allow-private: true}
+                """.formatted(
+                        LocalPorts.findFree(),
+                        LocalPorts.findFree(),
+                        servers.resolve("state"),
+                        endpoint.getAddress().getPort()));
+        try (ChildJvm dev = ChildJvm.of(Tailrace.class)
+                .heap("768m")
+                .arguments("dev", "--config", file.toString(), "--data", servers.toString())
+                .start()) {
+            dev.awaitLine("Ctrl-C stops it.", START_TIMEOUT);
+            execute("INSERT INTO tailrace.internal_command (command_name, ordering_key)"
+                    + " VALUES ('shop.export', 'k'), ('shop.mail', 'k')");
+            Awaitility.await().atMost(START_TIMEOUT).until(() -> posted.size() == 2);
+
+            assertThat(posted).containsExactly("shop.export", "shop.mail");
+            assertThat(dev.output()).anyMatch(line -> line.contains("tailrace status --config '" + file));
+            assertThat(servers.resolve("tailrace.yml")).doesNotExist();
+            dev.terminate();
+            dev.awaitExit(STOP_TIMEOUT);
+        } finally {
+            endpoint.stop(0);
         }
     }
 

@@ -19,6 +19,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
 
 /**
  * Creates and reads the configuration file of {@code tailrace dev}. The file is written once, with free ports, and the
@@ -31,6 +33,8 @@ public final class DevConfig {
     static final int POSTGRES_PORT = 15_432;
     static final int KAFKA_PORT = 19_092;
     static final int HTTP_PORT = 9464;
+
+    private static final String LOCAL_HOST = "(127\\.0\\.0\\.1|localhost)";
 
     private DevConfig() {}
 
@@ -46,6 +50,34 @@ public final class DevConfig {
                                     stateDirectory(dataDirectory))
                             + (ports.console == null ? "" : "console:\n  port: " + ports.console + "\n"));
         }
+        TailraceConfig config = readWithOneSource(file);
+        ports.requireSameAs(config, file);
+        return config;
+    }
+
+    /** Refuses a file that names other servers, because {@code dev} would migrate and use those. */
+    static TailraceConfig readOwn(Path file, DevPorts ports) {
+        ports.requireNone(file);
+        TailraceConfig config = readWithOneSource(file);
+        List<String> changes = new ArrayList<>();
+        if (!config.source().host().matches(LOCAL_HOST)) {
+            changes.add("source.host to 127.0.0.1");
+        }
+        if (!config.source().user().equals("postgres")) {
+            changes.add("source.user to postgres");
+        }
+        if (!config.kafka().bootstrapServers().matches(LOCAL_HOST + ":\\d+")) {
+            changes.add("kafka.bootstrap-servers to 127.0.0.1:" + KAFKA_PORT);
+        }
+        if (!changes.isEmpty()) {
+            throw new InvalidConfigException(
+                    "%s names other servers than those that `%s dev` starts: set %s; or use those servers with `%2$s run`"
+                            .formatted(file, ProgramName.get(), String.join(", ", changes)));
+        }
+        return config;
+    }
+
+    private static TailraceConfig readWithOneSource(Path file) {
         TailraceConfig config = ConfigFile.read(file);
         if (config.sources().size() > 1) {
             throw new InvalidConfigException(
@@ -53,7 +85,6 @@ public final class DevConfig {
                                     .formatted(ProgramName.get(), file)
                             + " PostgreSQL and Kafka, and `%s run --config <file>`".formatted(ProgramName.get()));
         }
-        ports.requireSameAs(config, file);
         return config;
     }
 

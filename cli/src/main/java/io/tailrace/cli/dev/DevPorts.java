@@ -41,6 +41,13 @@ final class DevPorts {
         LocalServers.requireValidPorts(postgres, kafka, http, console);
     }
 
+    /** Other verbs look for the ports in the user's file. */
+    void requireNone(Path file) {
+        if (postgres != null || kafka != null || http != null || console != null) {
+            throw new UsageError("with --config, the file decides the ports; set them in " + file);
+        }
+    }
+
     /** The file is never rewritten, because the user may have edited it. */
     void requireSameAs(TailraceConfig config, Path file) {
         requireSame(postgres, config.source().port(), "source.port", file);

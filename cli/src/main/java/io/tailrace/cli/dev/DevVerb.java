@@ -31,6 +31,7 @@ import java.nio.file.StandardOpenOption;
 import java.sql.SQLException;
 import java.util.EnumSet;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -48,6 +49,7 @@ import picocli.CommandLine.Option;
             "  tailrace dev",
             "  tailrace dev --data /tmp/shop",
             "  tailrace dev --no-executor",
+            "  tailrace dev --config tailrace.yml",
             "",
             "From another terminal, in the same directory:",
             "  tailrace status",
@@ -69,6 +71,13 @@ public final class DevVerb extends Verb {
             description = "Where the servers' data and the configuration are kept (default: .tailrace/dev).")
     private Path directory = ConfigOption.DEV_DIRECTORY;
 
+    @Option(
+            names = {"-c", "--config"},
+            paramLabel = "<file>",
+            description =
+                    "Run your own configuration file, such as one with webhooks. The servers start on the ports that it names.")
+    private @Nullable Path ownFile;
+
     @Mixin
     private final DevPorts ports = new DevPorts();
 
@@ -84,14 +93,17 @@ public final class DevVerb extends Verb {
                 throw new VerbFailedException("another `" + ProgramName.get() + " dev` runs on " + data
                         + "; stop it or choose another --data");
             }
-            TailraceConfig config = DevConfig.readOrCreate(data, ports);
-            Path yaml = data.resolve(DevConfig.FILE_NAME);
+            Path yaml = ownFile == null
+                    ? data.resolve(DevConfig.FILE_NAME)
+                    : ownFile.toAbsolutePath().normalize();
+            TailraceConfig config =
+                    ownFile == null ? DevConfig.readOrCreate(data, ports) : DevConfig.readOwn(yaml, ports);
             Set<PartType> parts =
                     noExecutor ? EnumSet.of(PartType.ENGINE, PartType.ROUTER) : EnumSet.allOf(PartType.class);
             HandlerJars jars = new OfflineStartChecks(yaml).verify(parts, true);
             MonitoringServer.requireFreePort(config.http());
             TailraceService service = new TailraceService(config, parts, jars, ConfigOption.of(yaml));
-            try (LocalServers stack = startServers(data, config, shutdown);
+            try (LocalServers stack = startServers(data, yaml, config, shutdown);
                     RunningConsole console = RunningConsole.startForDevelopment(config)) {
                 PrintWriter err = err();
                 int exitCode;
@@ -99,7 +111,7 @@ public final class DevVerb extends Verb {
                     stack.requireMigrated();
                     new PipelineTopics(service.config()).createMissing();
                     exitCode = service.run(shutdown, err, () -> {
-                        printBanner(stack, config, data, console.url());
+                        printBanner(stack, config, data, yaml, console.url());
                         ClassList.finish(true);
                     });
                 } catch (StartRefused e) {
@@ -138,7 +150,7 @@ public final class DevVerb extends Verb {
     }
 
     /** @throws VerbFailedException if a port is in use, with its configuration key */
-    private static LocalServers startServers(Path data, TailraceConfig config, GracefulShutdown shutdown) {
+    private static LocalServers startServers(Path data, Path yaml, TailraceConfig config, GracefulShutdown shutdown) {
         int kafka = DevConfig.kafkaPort(config);
         try {
             return LocalServers.start(data, config, EmbeddedBroker.builder(), shutdown);
@@ -147,12 +159,11 @@ public final class DevVerb extends Verb {
                 throw e;
             }
             String key = e.takenPort().getAsInt() == kafka ? "kafka.bootstrap-servers" : "source.port";
-            throw new VerbFailedException("%s The port is set by %s in %s."
-                    .formatted(e.getMessage(), key, data.resolve(DevConfig.FILE_NAME)));
+            throw new VerbFailedException("%s The port is set by %s in %s.".formatted(e.getMessage(), key, yaml));
         }
     }
 
-    private void printBanner(LocalServers stack, TailraceConfig config, Path data, String console) {
+    private void printBanner(LocalServers stack, TailraceConfig config, Path data, Path yaml, String console) {
         String psql = stack.postgres().psqlLine(config.source().database());
         String kafka = stack.broker().bootstrapServers();
         String namespace = config.namespace().value();
@@ -182,7 +193,7 @@ public final class DevVerb extends Verb {
                 The tutorial in docs/start.md needs neither psql nor kcat.
                 Ctrl-C stops it.
                 """,
-                data,
+                ownFile == null ? data : data + " and " + yaml,
                 console,
                 psql,
                 stack.postgres().jdbcUrl(config.source().database()),
@@ -190,13 +201,15 @@ public final class DevVerb extends Verb {
                 metricsAddress(config.http()),
                 noExecutor
                         ? "none here: commands wait for your application's executor"
-                        : "runs the handlers in $TAILRACE_CLASSPATH",
+                        : ownFile == null
+                                ? "runs the handlers in $TAILRACE_CLASSPATH; for webhooks, start with --config <file>"
+                                : "runs the file's webhooks, and the handlers in $TAILRACE_CLASSPATH",
                 SECURITY_WARNING,
                 psql,
                 kafka,
                 namespace,
-                commandLine("status", data.resolve(DevConfig.FILE_NAME)),
-                commandLine("verify", data.resolve(DevConfig.FILE_NAME)));
+                commandLine("status", yaml),
+                commandLine("verify", yaml));
     }
 
     private static String commandLine(String verb, Path yaml) {
