@@ -14,6 +14,7 @@ import io.tailrace.contract.config.ExecutorConfig.MissingHandler;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.executor.consumer.ExecutorConsumer;
 import io.tailrace.executor.consumer.PeerDiscovery;
+import io.tailrace.executor.handler.ExternalHandler;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.handler.Result;
 import io.tailrace.executor.metrics.ExecutorMetrics;
@@ -367,6 +368,34 @@ class ExecutorOutageTest {
             same.close();
             shop.executor(EffectHandlers.succeeding("ship"));
             shop.awaitUntil(() -> discovery.describe(admin).size() == 2);
+
+            assertThat(warningsOfLookingForPeers(shop, admin, Handlers.of(EffectHandlers.succeeding("ship"))))
+                    .isEmpty();
+            ExternalHandler hook = ExternalHandler.of("unused", String.class, (payload, command) -> Result.success());
+            assertThat(warningsOfLookingForPeers(
+                            shop,
+                            admin,
+                            Handlers.builder().addWebhook("s*", hook).build()))
+                    .singleElement()
+                    .asString()
+                    .contains("every command that matches s*", "narrow the pattern");
+        }
+    }
+
+    private static List<String> warningsOfLookingForPeers(ExecutorFixture shop, Admin admin, Handlers handlers) {
+        ListAppender<ILoggingEvent> log = new ListAppender<>();
+        Logger logger = (Logger) LoggerFactory.getLogger(PeerDiscovery.class);
+        log.start();
+        logger.addAppender(log);
+        try {
+            new PeerDiscovery(
+                            shop.config,
+                            handlers,
+                            new ExecutorMetrics(new SimpleMeterRegistry(), "shop", "commands", 1))
+                    .describe(admin);
+            return log.list.stream().map(ILoggingEvent::getFormattedMessage).toList();
+        } finally {
+            logger.detachAppender(log);
         }
     }
 

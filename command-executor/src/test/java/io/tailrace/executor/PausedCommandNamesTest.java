@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tailrace.contract.config.ExecutorConfig;
 import io.tailrace.contract.config.ExecutorConfig.MissingHandler;
+import io.tailrace.contract.config.Secret;
+import io.tailrace.contract.config.WebhookConfig;
 import io.tailrace.executor.handler.CommandContext;
 import io.tailrace.executor.handler.CommandHandler;
 import io.tailrace.executor.handler.Handlers;
@@ -205,6 +207,42 @@ class PausedCommandNamesTest {
             assertThat(shop.row(id)).containsEntry("turn", "2");
             dispatch(shop, id);
             shop.awaitStatus(id, "COMPLETED");
+        }
+    }
+
+    @Test
+    void aWebhooksPatternResumesAMissingNameAndServesNewOnesByTheirOwnSettings(Stack stack) throws Exception {
+        ExecutorConfig waiting = config(MissingHandler.WAIT, Map.of("shop.off", "not today"));
+        try (StubHttpServer endpoint = new StubHttpServer(number -> StubHttpServer.status(204));
+                ExecutorFixture shop = ExecutorFixture.open(stack, waiting)) {
+            CommandExecutor old = shop.executor(EffectHandlers.succeeding("shop.bill"));
+            UUID early = shop.sendDue("shop.ship", "o-1");
+            shop.repliesTo(early, 1);
+            assertPaused(shop, early);
+            old.close();
+
+            Duration minute = Duration.ofMinutes(1);
+            WebhookConfig hook = new WebhookConfig(Secret.of(endpoint.url()), minute, minute, minute, true, Map.of());
+            SimpleMeterRegistry meters = new SimpleMeterRegistry();
+            shop.executor(
+                    shop.config.with(waiting.with(minute, Map.of("shop.*", hook))),
+                    meters,
+                    EffectHandlers.succeeding("shop.bill"));
+            shop.awaitCount(COUNT_PAUSED, 0);
+            dispatch(shop, early);
+            shop.awaitStatus(early, "COMPLETED");
+            shop.awaitStatus(shop.sendDue("shop.export", "o-1"), "COMPLETED");
+            shop.awaitStatus(shop.sendDue("shop.bill", "o-1"), "COMPLETED");
+            for (String name : List.of("shop.off", "crm.sync")) {
+                UUID id = shop.sendDue(name, name);
+                shop.repliesTo(id, 1);
+                assertThat(shop.row(id)).containsEntry("hold", name);
+            }
+
+            assertThat(endpoint.requests)
+                    .map(request -> request.headers().get("Ce-type"))
+                    .containsExactly("shop.ship", "shop.export");
+            shop.awaitMeter(meters, "tailrace.executor.processed", "name", "shop.export", 1);
         }
     }
 

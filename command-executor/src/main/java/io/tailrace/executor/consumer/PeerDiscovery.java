@@ -66,6 +66,7 @@ public final class PeerDiscovery {
 
     private final TailraceConfig config;
     private final String ownDigest;
+    private final List<String> ownPatterns;
     private volatile int handlerSetCount = 1;
     private volatile boolean standsBy;
 
@@ -77,6 +78,8 @@ public final class PeerDiscovery {
     public PeerDiscovery(TailraceConfig config, Handlers handlers, ExecutorMetrics metrics) {
         this.config = config;
         this.ownDigest = handlers.digest();
+        this.ownPatterns =
+                handlers.names().stream().filter(name -> name.contains("*")).toList();
 
         metrics.registerHandlerSets(() -> handlerSetCount);
     }
@@ -141,7 +144,6 @@ public final class PeerDiscovery {
         if (expiry.isExpired()) {
             try (Admin admin = KafkaClients.admin(config.kafka())) {
                 cached = Optional.of(describe(admin));
-                handlerSetCount = Math.max(1, cached.get().size());
             } catch (KafkaException e) {
                 LOG.debug("Failed to discover the handlers of other executors; will retry", e);
                 cached = Optional.empty();
@@ -149,6 +151,18 @@ public final class PeerDiscovery {
             expiry = Deadline.after(CACHE_TTL);
         }
         return cached;
+    }
+
+    /** A digest does not tell which names a peer has, so a pattern cannot leave those to it. */
+    private void countHandlerSets(int count) {
+        if (count > 1 && handlerSetCount == 1 && !ownPatterns.isEmpty()) {
+            LOG.warn(
+                    "Another executor has other command handlers. This one posts every command that matches {} to its"
+                            + " webhook, even if the other has a handler for it; if it has, narrow the pattern: source={}",
+                    String.join(" or ", ownPatterns),
+                    config.source().name());
+        }
+        handlerSetCount = count;
     }
 
     /** The partitions of executors with handlers, by digest. During a rebalance the members are listed without any. */
@@ -167,6 +181,7 @@ public final class PeerDiscovery {
                 }
             }
         }
+        countHandlerSets(Math.max(1, sets.size()));
         return sets;
     }
 }

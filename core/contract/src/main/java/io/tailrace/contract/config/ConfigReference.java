@@ -90,13 +90,14 @@ public final class ConfigReference {
 
                 Where a key, flag or function selects commands or events, it takes a name or a pattern. `billing.*` selects
                 every name that starts with `billing.`, and `*` selects all. In YAML, quote a pattern that starts with `*`;
-                in a shell, quote each. Command handlers and webhooks are registered for names, not for patterns.
+                in a shell, quote each. Command handlers in Java are registered for names, not for patterns.
 
                 Where a name covers its `.vN`, `billing.charge-card` also selects `billing.charge-card.v2`.
 
                 | where | `*` may stand | a name covers its `.vN` | if several match |
                 |---|---|---|---|
                 | the key `executor.retry-by-name` | anywhere | yes | the exact name, the name without its version, then the longest pattern |
+                | the key [`executor.webhooks`](../use/external.md#webhooks) | anywhere | no | the exact name, then the longest pattern |
                 | the keys `switched-off` | anywhere | no | the exact name, then the longest pattern, gives the reason |
                 | `pause`, `resume` and their functions | anywhere | no | a row waits until none is paused |
                 | the option `--name` | anywhere | no | |
@@ -154,9 +155,8 @@ public final class ConfigReference {
                 `retry` apply without a restart.
                 """;
             case "executor" -> """
-                The executor runs [handlers](../use/handlers.md). Under `retry-by-name` and `switched-off`, `*` stands
-                for a command name or a pattern such as `billing.*`. Under [`webhooks`](../use/external.md), it stands
-                for one command name.
+                The executor runs [handlers](../use/handlers.md). Under `retry-by-name`, `switched-off` and
+                [`webhooks`](../use/external.md#webhooks), `*` stands for a command name or a pattern such as `billing.*`.
                 """;
             case "subscriptions" -> """
                 A [subscription](../use/subscriptions.md) runs handlers for events, with its own retries and dead
