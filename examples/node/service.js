@@ -8,13 +8,15 @@ import { hooks, purchase } from './store.js'
 const MAX_BODY_BYTES = 1 << 20
 const signatures = new Webhook(process.env.WEBHOOK_SECRET)
 
-async function receive (name, body, headers) {
+async function receive (hook, body, headers) {
   // Pass the body as it arrived. This throws unless the signature is right and recent, and then parses the JSON.
   const payload = signatures.verify(body, headers)
-  const id = headers['webhook-id']
+  const { 'webhook-id': id, 'ce-type': name } = headers
+  // The next deployment may know the name, so its rows wait.
+  if (!Object.hasOwn(hooks[hook], name)) throw new Unavailable(`${name} has no handler`)
   // Two subscriptions get an event under the same id, so each hook has its own inbox. The prefix keeps its name apart
   // from the subscription's, which the executor uses.
-  const ran = await once(`store-${name}`, id, db => hooks[name](db, payload, headers))
+  const ran = await once(`store-${hook}`, id, db => hooks[hook][name](db, payload, headers))
   console.log(`${name} ${id}: ${ran ? 'done' : 'was done before'}`)
 }
 
@@ -30,9 +32,9 @@ async function route (request) {
   const body = Buffer.concat(chunks)
 
   if (request.url === '/purchases') return [201, await transaction(db => purchase(db, JSON.parse(body)))]
-  const name = Object.keys(hooks).find(name => request.url === `/hooks/${name}`)
-  if (!name) return [404]
-  await receive(name, body, request.headers)
+  const hook = Object.keys(hooks).find(hook => request.url === `/hooks/${hook}`)
+  if (!hook) return [404]
+  await receive(hook, body, request.headers)
   return [204]
 }
 

@@ -13,20 +13,21 @@ export async function purchase (db, { customer, cents }) {
   return { id }
 }
 
-/** The webhooks, by the last segment of their URLs in tailrace.yml. */
-export const hooks = {
-  // The event store.purchased. Those of one customer arrive in order, because the customer is their key.
-  async ledger (db, { id, customer, cents }) {
+const ledger = {
+  // The events of one customer arrive in order, because the customer is their key.
+  async 'store.purchased' (db, { id, customer, cents }) {
     await db.query('INSERT INTO store.ledger (customer, purchase, cents) VALUES ($1, $2, $3)', [customer, id, cents])
-  },
+  }
+}
 
-  // The command store.ship.
-  async ship (db, { id }) {
+// A new job needs only a function here, because one webhook serves all names that begin with "store.".
+const jobs = {
+  async 'store.ship' (db, { id }) {
     await db.query('INSERT INTO store.shipment (purchase) VALUES ($1)', [id])
   },
 
   // The nightly job. It reports the day before it was due, because it may run days later.
-  async report (db, payload, headers) {
+  async 'store.report' (db, payload, headers) {
     await db.query(
       `INSERT INTO store.report (day, cents)
        SELECT day, (SELECT coalesce(sum(cents), 0) FROM store.purchase WHERE (placed_at AT TIME ZONE $2)::date = day)
@@ -35,3 +36,6 @@ export const hooks = {
       [headers['tailrace-occurrence'], 'Europe/Berlin'])
   }
 }
+
+/** The handlers of each webhook, by the last segment of its URL in tailrace.yml. */
+export const hooks = { ledger, jobs }

@@ -1,14 +1,13 @@
-# The configuration of the executor that calls service.js. The servers are those of `tailrace dev --no-executor`.
+# Tells Tailrace how to call service.js. `tailrace dev --config tailrace.yml` starts its servers on these ports.
 namespace: dev
 source:
-  host: ${PGHOST}
-  port: ${PGPORT}
-  database: ${PGDATABASE}
-  user: ${PGUSER}
+  host: ${PGHOST:-127.0.0.1}
+  port: ${PGPORT:-15432}
+  database: ${PGDATABASE:-app}
+  user: ${PGUSER:-postgres}
 kafka:
-  bootstrap-servers: ${KAFKA_BOOTSTRAP_SERVERS}
-topics: {partitions: 4, replication: 1, min-insync-replicas: 1}
-http: {enabled: false} # dev has the port for metrics
+  bootstrap-servers: ${KAFKA_BOOTSTRAP_SERVERS:-127.0.0.1:19092}
+http: {enabled: false} # no port for metrics, so that further executors can run on this machine
 
 x-webhook: &service
   secret: ${WEBHOOK_SECRET}
@@ -20,8 +19,7 @@ executor:
   external-lease: 10s
   retry: {base: 1s}
   webhooks:
-    store.ship: {<<: *service, url: "http://127.0.0.1:${PORT:-3000}/hooks/ship"}
-    store.report: {<<: *service, url: "http://127.0.0.1:${PORT:-3000}/hooks/report"}
+    store.*: {<<: *service, url: "http://127.0.0.1:${PORT:-3000}/hooks/jobs"}
 
 subscriptions:
   ledger:

@@ -69,10 +69,11 @@ async function createGates () {
 const closeGate = gate => column('SELECT pg_advisory_lock($1, t::oid::int) FROM unnest($2::regclass[]) t', gate, GATED)
 const openGates = () => column('SELECT pg_advisory_unlock_all()')
 
-function postSigned (secret, id = randomUUID()) {
+function postSigned (secret, id = randomUUID(), name = 'store.ship') {
   const now = new Date()
   const body = '{"id": 0}'
-  return post('/hooks/ship', body, {
+  return post('/hooks/jobs', body, {
+    'ce-type': name,
     'webhook-id': id,
     'webhook-timestamp': Math.floor(now / 1000),
     'webhook-signature': new Webhook(secret).sign(id, now, body)
@@ -80,8 +81,9 @@ function postSigned (secret, id = randomUUID()) {
 }
 
 async function refusesWhatItCannotDo () {
-  assert.equal((await post('/hooks/ship', '{"id": 0}')).status, 401)
+  assert.equal((await post('/hooks/jobs', '{"id": 0}')).status, 401)
   assert.equal((await postSigned(newSecret())).status, 401)
+  assert.equal((await postSigned(env.WEBHOOK_SECRET, randomUUID(), 'store.unknown')).status, 503)
 
   const id = randomUUID()
   await closeGate(BEFORE_COMMIT)
@@ -92,7 +94,7 @@ async function refusesWhatItCannotDo () {
   assert.equal((await first).status, 503)
   await openGates()
   assert.deepEqual(await column('SELECT purchase FROM store.shipment'), [])
-  console.log('A wrong signature gets 401. A request that still runs, and a lost database, get 503.')
+  console.log('A wrong signature gets 401. An unknown name, a request that still runs, and a lost database, get 503.')
 }
 
 // Returns when the executor has recorded the success of each purchase's event and command.
@@ -124,9 +126,9 @@ async function crashAt (gate, description, crash) {
     await column('SELECT purchase FROM store.shipment ORDER BY purchase'), await column(`${purchases} id`, CUSTOMERS))
   assert.deepEqual(
     await column('SELECT purchase FROM store.ledger ORDER BY customer, line'), await column(`${purchases} customer, id`, CUSTOMERS))
-  for (const hook of gate === IN_COMMIT ? ['ledger', 'ship'] : []) {
-    const repeated = new RegExp(`^${hook} .*: was done before`, 'm')
-    await until(`the inbox has recognized a repeated ${hook}`, () => repeated.test(logs.service.slice(earlier)))
+  for (const name of gate === IN_COMMIT ? ['store.purchased', 'store.ship'] : []) {
+    const repeated = new RegExp(`^${name} .*: was done before`, 'm')
+    await until(`the inbox has recognized a repeated ${name}`, () => repeated.test(logs.service.slice(earlier)))
   }
   console.log(`Killed ${description}: each purchase was shipped once, and booked once and in order.`)
 }
