@@ -61,7 +61,7 @@ class HandlersTest {
         assertThat(handlers.find("report")).containsSame(all);
         assertThat(handlers.find("shop.mail")).containsSame(mail);
         assertThat(handlers.find("shop.ship.v2")).isEqualTo(java.find("shop.ship.v2"));
-        for (String name : new String[] {"shop.ship.v3", "shop.mail.v2", "shop.*", "shop:mail", "audit.write"}) {
+        for (String name : new String[] {"shop.ship.v3", "shop.mail.v2", "shop.*", "shop:mail", "tailrace.a"}) {
             assertThat(handlers.find(name)).as(name).isEmpty();
         }
         assertThat(handlers.names()).containsExactly("*", "shop.*", "shop.mail", "shop.ship");
