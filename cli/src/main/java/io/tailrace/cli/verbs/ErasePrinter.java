@@ -77,8 +77,8 @@ record ErasePrinter(ResultPrinter output, boolean receivesEvents) {
         if (receivesEvents) {
             line("Erase in the sending services too. Their events that are still unread will arrive here.");
         }
-        line(ProgramName.inMessage(
-                "The verb trace still shows the copies. Your own tables, backups, the WAL and logs are not erased."));
+        line("The verb trace and the console still find the copies, but hide their payloads.");
+        line("Your own tables, backups, the WAL and logs are not erased.");
     }
 
     private void printTopics(String heading, List<Remains> all, boolean withPayloads) {

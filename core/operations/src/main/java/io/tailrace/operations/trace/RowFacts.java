@@ -80,6 +80,9 @@ final class RowFacts {
     /** Whether a payload may have been left unread, to save memory. */
     boolean isBrief;
 
+    /** Whether the row was erased or deleted, so that its content must not be shown from a copy. */
+    boolean isRemoved;
+
     RowFacts(String id, String source, String kind) {
         this.id = id;
         this.source = source;
@@ -106,7 +109,8 @@ final class RowFacts {
                 .findFirst();
     }
 
-    RowTrace.Row redact(Secrets secrets, Contracts contracts, boolean withPayload) {
+    RowTrace.Row redact(Secrets secrets, Contracts contracts, boolean wantsPayload) {
+        boolean withPayload = wantsPayload && !isRemoved;
         // Rows that share an id can differ in name.
         SecretPaths paths = copies.stream()
                 .map(copy -> copy.headers().text(HeaderName.CE_TYPE).orElse(""))
@@ -151,7 +155,7 @@ final class RowFacts {
                     facts.letterId,
                     cause));
         });
-        Optional<String> payload = withPayload ? Optional.of(payload(paths, contracts)) : Optional.empty();
+        Optional<String> payload = wantsPayload ? Optional.of(payload(paths, contracts)) : Optional.empty();
         String name = header(HeaderName.CE_TYPE).orElse("");
         return new RowTrace.Row(source, name, header(HeaderName.CE_PARTITIONKEY), headers, payload, deliveries);
     }
@@ -176,6 +180,9 @@ final class RowFacts {
     }
 
     private String payload(SecretPaths paths, Contracts contracts) {
+        if (isRemoved) {
+            return kind.equals(Topics.EVENTS) ? "[erased]" : "[erased or deleted]";
+        }
         // The outbox copy of a moved row also holds the columns that become headers.
         if (!paths.isEmpty() && header(HeaderName.CE_TYPE).orElse("").startsWith(VerbatimHeaders.EVENT_NAME)) {
             return SecretMask.REDACTED;

@@ -112,6 +112,9 @@ public final class RowLookup implements AutoCloseable {
                 }
             }
         });
+        if (withPayload) {
+            forEachSource(source -> source.markRemoved(found));
+        }
         return finish(found, withPayload);
     }
 

@@ -151,6 +151,16 @@ final class TableRows {
         }
     }
 
+    /** Notes which of this source's rows were erased or deleted. */
+    void markRemoved(FoundRows found) {
+        for (RowFacts row : found.rows) {
+            if (found.uuid.isPresent() && row.source.equals(config.ceSource())) {
+                row.isRemoved = read(
+                        "reading a row", connection -> RemovedRows.contain(connection, tables, found.uuid.get(), row));
+            }
+        }
+    }
+
     /** Returns the first {@link #MAX_KEYS} waiting keys of each channel, or only the given key. */
     List<WaitingKey> keys(Optional<String> key, List<String> gaps) {
         return inEachChannel(gaps, (connection, channel, states) -> heads(connection, channel, key, states));

@@ -125,6 +125,22 @@ class RowTracerTest {
     }
 
     @Test
+    void hidesTheContentOfAnErasedEventUntilItsIdIsUsedAgain() throws Exception {
+        DeadLetterFixture kafka = new DeadLetterFixture(config);
+        stack.createTopic("router-parked-changelog", 1);
+        kafka.add("billing", id(3), "k", "inline", PAYLOAD);
+        stack.execute("INSERT INTO tailrace.erased_event (id) VALUES ('" + id(3) + "')");
+
+        assertThat(tracer(config).trace(id(3), true).toString())
+                .contains("[erased]")
+                .doesNotContain("9007199254740993123", "blue");
+
+        stack.execute(
+                "INSERT INTO tailrace.outbox (id, event_name, payload) VALUES ('" + id(3) + "', 'sales.paid', '[42]')");
+        assertThat(tracer(config).trace(id(3), true).rows().get(0).payload()).contains("[42]");
+    }
+
+    @Test
     void selectsATenantsCommandsWhileTheRoutersStateIsMissing() throws Exception {
         for (int n = 1; n <= 3; n++) {
             tables.insertCommand(n, "PENDING", null, "now()");

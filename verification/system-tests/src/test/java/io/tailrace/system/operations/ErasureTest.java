@@ -95,6 +95,11 @@ class ErasureTest {
                             OR status = 'CANCELLED' AND last_error IS NOT NULL"""))
                 .containsExactlyInAnyOrder("done COMPLETED", "stopped COMPLETED", "retrying COMPLETED", "kept DEAD");
         assertThat(shop.pipeline.parts.run("trace " + done.get(0))).contains("erased or purged", "[hidden;");
+        for (UUID id : List.of(done.get(0), done.get(1), emitted)) {
+            assertThat(shop.pipeline.parts.run("trace --payload " + id))
+                    .contains("[erased")
+                    .doesNotContain("\"fail\"");
+        }
         assertThat(shop.pipeline.parts.run("log")).contains("--tenant north", "erased: 10 commands", "closed");
         assertThat(shop.erase("--tenant north -o json", 0))
                 .containsIgnoringWhitespaces("\"outcome\": \"erased\", \"commands\": 0")
