@@ -9,8 +9,8 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * Places the times of a story on its axis. A wait in which nothing happens, and which would shrink all else to dots, is
- * shortened to a fixed width. Everywhere else, equal widths are equal times. Immutable.
+ * Places the times of a story on its axis. A time between two steps that would shrink all else to dots is shortened
+ * to a fixed width. Everywhere else, equal widths are equal times. Immutable.
  */
 final class StoryAxis {
 
@@ -41,18 +41,23 @@ final class StoryAxis {
     private final List<Gap> shortened;
     private final long plainMillis;
 
-    /** @param times all that are drawn; at least one */
-    StoryAxis(Collection<Instant> times) {
+    /**
+     * @param times all that are drawn; at least one
+     * @param leastPlain nothing is shortened for the sake of steps that together take less than this
+     */
+    StoryAxis(Collection<Instant> times, Duration leastPlain) {
         long[] sorted = times.stream()
                 .mapToLong(Instant::toEpochMilli)
                 .sorted()
                 .distinct()
                 .toArray();
         this.startMillis = sorted[0];
-        this.shortened = longWaits(IntStream.range(1, sorted.length)
-                .mapToObj(i -> new Gap(sorted[i - 1], sorted[i]))
-                .sorted(Comparator.comparingLong(Gap::millis))
-                .toList());
+        this.shortened = longWaits(
+                IntStream.range(1, sorted.length)
+                        .mapToObj(i -> new Gap(sorted[i - 1], sorted[i]))
+                        .sorted(Comparator.comparingLong(Gap::millis))
+                        .toList(),
+                leastPlain.toMillis());
         this.plainMillis = Math.max(
                 1,
                 sorted[sorted.length - 1]
@@ -61,11 +66,14 @@ final class StoryAxis {
     }
 
     /** @param gaps the shortest first */
-    private static List<Gap> longWaits(List<Gap> gaps) {
+    private static List<Gap> longWaits(List<Gap> gaps, long leastPlainMillis) {
         long shorter = 0;
         for (int i = 0; i < gaps.size(); i++) {
             long millis = gaps.get(i).millis();
-            if (i > 0 && gaps.size() - i <= MAX_CUTS && millis >= MIN_CUT_MILLIS && millis > shorter * CUT_FACTOR) {
+            if (shorter >= leastPlainMillis
+                    && gaps.size() - i <= MAX_CUTS
+                    && millis >= MIN_CUT_MILLIS
+                    && millis > shorter * CUT_FACTOR) {
                 return gaps.stream()
                         .skip(i)
                         .sorted(Comparator.comparingLong(Gap::fromMillis))

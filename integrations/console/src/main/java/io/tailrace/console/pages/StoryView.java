@@ -16,6 +16,7 @@ import static j2html.TagCreator.text;
 import io.tailrace.console.web.Ui;
 import io.tailrace.console.web.Ui.Tone;
 import io.tailrace.console.web.Visit;
+import io.tailrace.contract.name.Topics;
 import io.tailrace.operations.DurationText;
 import io.tailrace.operations.ShellText;
 import io.tailrace.operations.TimeText;
@@ -35,6 +36,12 @@ final class StoryView {
     /** {@code story.css} indents this many levels. */
     private static final int MAX_DEPTH = 6;
 
+    /** Steps that together take less than this are not worth most of an axis. */
+    private static final Duration LEAST_PLAIN_OF_ROWS = Duration.ofMillis(100);
+
+    /** The axis of one job belongs to its runs, even if the way to its first run was slow. */
+    private static final Duration LEAST_PLAIN_OF_JOB = Duration.ofSeconds(5);
+
     private final Visit visit;
     private final Story story;
     private final RowDetails rowDetails;
@@ -49,7 +56,12 @@ final class StoryView {
         Stream<Instant> times = story.lines().stream()
                 .flatMap(line -> Stream.concat(
                         Stream.of(from(line), to(line)), steps(line).map(RowTrace.Step::at)));
-        this.axis = new StoryAxis(Stream.concat(Stream.of(start), times).toList());
+        boolean isOfJob = story.lines().size() == 1
+                || story.lines().stream()
+                        .anyMatch(line ->
+                                isCurrent(line) && line.delivery().channel().equals(Topics.COMMANDS));
+        this.axis = new StoryAxis(
+                Stream.concat(Stream.of(start), times).toList(), isOfJob ? LEAST_PLAIN_OF_JOB : LEAST_PLAIN_OF_ROWS);
     }
 
     DomContent render() {
@@ -67,7 +79,7 @@ final class StoryView {
                         div(head(), ol(each(story.lines(), this::line))).withClass("story"))
                 .condWith(
                         !axis.cuts().isEmpty(),
-                        p("A shaded band is a long wait, drawn shorter.").withClass("note"));
+                        p("A shaded band is a long wait or run, drawn shorter.").withClass("note"));
     }
 
     private DomContent trouble(Trouble trouble) {
@@ -119,13 +131,15 @@ final class StoryView {
                                 .attr("width", TimeChart.percent(cut.to() - cut.from()))
                                 .attr("height", "100%")
                                 .with(tag("title")
-                                        .withText("A wait of %s, drawn shorter"
-                                                .formatted(DurationText.of(cut.length()))))));
+                                        .withText("%s, drawn shorter".formatted(DurationText.of(cut.length()))))));
+    }
+
+    private boolean isCurrent(Story.Line line) {
+        return !line.isSubscription()
+                && story.row().filter(trace -> trace.id().equals(line.id())).isPresent();
     }
 
     private DomContent line(Story.Line line) {
-        boolean isCurrent = !line.isSubscription()
-                && story.row().filter(trace -> trace.id().equals(line.id())).isPresent();
         var kind = span(" " + line.kind()).withClass("story-kind");
         story.otherKey(line).ifPresent(key -> kind.with(text(" of "), Ui.keyLink(key)));
         String took = line.duration(story.readAt())
@@ -142,7 +156,7 @@ final class StoryView {
                         div(took).withClass("story-took"))
                 .withClass(tone(line).cssClass())
                 .attr("aria-level", line.depth() + 1)
-                .condAttr(isCurrent, "aria-current", "true");
+                .condAttr(isCurrent(line), "aria-current", "true");
     }
 
     /** An SVG, because the content security policy forbids inline styles. */

@@ -53,8 +53,23 @@ class StoryAxisTest {
         }
     }
 
+    @Test
+    void runsOfAJobAreNotShortenedForTheStepsBeforeThem() {
+        assertThat(axis(0, 4, 10, 120_000, 160_000).cuts()).isEmpty();
+        assertThat(axis(Duration.ofSeconds(5), 0, 900, 40_000, 80_000, 120_000).cuts())
+                .isEmpty();
+        assertThat(axis(Duration.ofSeconds(5), 0, 900, 86_400_900, 86_440_000, 86_480_000)
+                        .cuts())
+                .extracting(Cut::length)
+                .containsExactly(Duration.ofDays(1));
+    }
+
     private static StoryAxis axis(long... millis) {
+        return axis(Duration.ofMillis(100), millis);
+    }
+
+    private static StoryAxis axis(Duration leastPlain, long... millis) {
         return new StoryAxis(
-                LongStream.of(millis).mapToObj(Instant::ofEpochMilli).toList());
+                LongStream.of(millis).mapToObj(Instant::ofEpochMilli).toList(), leastPlain);
     }
 }
