@@ -4,13 +4,18 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tailrace.contract.StartRefused;
+import io.tailrace.contract.StopSignal;
 import io.tailrace.contract.config.ExecutorConfig;
 import io.tailrace.contract.config.RedactConfig;
 import io.tailrace.contract.config.Secret;
 import io.tailrace.contract.config.WebhookConfig;
 import io.tailrace.executor.handler.Handlers;
+import io.tailrace.executor.webhook.WebhookHandler;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import java.io.IOException;
@@ -21,9 +26,11 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.slf4j.LoggerFactory;
 
 /** Tests webhook commands against a local receiver that succeeds, is unavailable or rejects requests. */
 @RealParts
@@ -128,7 +135,7 @@ class WebhookTest {
 
     @Test
     void retriableStatusUsesAttempt(Stack stack) throws Exception {
-        List<Integer> statuses = List.of(404, 408, 409, 425, 401, 307);
+        List<Integer> statuses = List.of(408, 409, 425);
         try (StubHttpServer dependency = new StubHttpServer(number -> StubHttpServer.status(statuses.get(number - 1)));
                 ExecutorFixture shop = open(stack, hook(dependency.url(), true))) {
             for (int status : statuses) {
@@ -173,7 +180,99 @@ class WebhookTest {
                     .containsEntry("attempts", "1")
                     .containsEntry("reason", "retries-exhausted")
                     .containsEntry("last_error", "Failure: localhost returned HTTP 500: channel [redacted] is closed");
-            assertThat(dependency.requests).hasSize(1);
+            assertThat(dependency.requests)
+                    .singleElement()
+                    .satisfies(request -> assertThat(request.headers()).containsEntry("Tailrace-last-attempt", "true"));
+        }
+    }
+
+    @Test
+    void aJobThatIsStillWorkingKeepsItsKeyUntilItHasAnsweredACancellation(Stack stack) throws Exception {
+        try (StubHttpServer dependency = new StubHttpServer(number -> exchange -> {
+                    exchange.getResponseHeaders().set("Tailrace-Snooze", "3600");
+                    exchange.sendResponseHeaders(number < 3 ? 202 : 409, -1);
+                });
+                ExecutorFixture shop = open(stack, hook(dependency.url(), true))) {
+            UUID id = shop.sendDue(NAME, "k");
+            shop.repliesTo(id, 1);
+            assertThat(shop.count("SELECT (tailrace.request_cancel('" + id + "') = 'REQUESTED')::int"))
+                    .isOne();
+            for (int replies = 1; replies <= 2; replies++) {
+                assertThat(shop.repliesTo(id, replies).get(replies - 1)).containsEntry("tailrace-attempt", "0");
+                stack.execute("SELECT tailrace.apply_cancel_requests()");
+                assertThat(shop.row(id)).containsEntry("status", "PENDING");
+                stack.execute("UPDATE tailrace.internal_command SET not_before = now()");
+                shop.dispatch(shop.replyRecordsTo(id, replies).get(replies - 1));
+            }
+
+            shop.awaitStatus(id, "CANCELLED");
+            assertThat(dependency.requests)
+                    .map(request -> request.headers().containsKey("Tailrace-cancel-requested"))
+                    .containsExactly(false, true, true);
+            assertThat(dependency.requests)
+                    .noneMatch(request -> request.headers().containsKey("Tailrace-last-attempt"));
+        }
+    }
+
+    @Test
+    void retryAfterIsTheLeastWaitOfAFailure(Stack stack) throws Exception {
+        try (StubHttpServer dependency = new StubHttpServer(number -> exchange -> {
+                    exchange.getResponseHeaders().set("Retry-After", "3600");
+                    exchange.sendResponseHeaders(500, -1);
+                });
+                ExecutorFixture shop = open(stack, hook(dependency.url(), true))) {
+            assertThat(shop.repliesTo(shop.sendDue(NAME, "k"), 1).get(0))
+                    .containsEntry("tailrace-attempt", "1")
+                    .containsEntry("tailrace-error-class", "Failure");
+            assertThat(shop.count(
+                            "SELECT count(*) FROM tailrace.internal_command WHERE not_before > now() + '30 minutes'"))
+                    .isOne();
+        }
+    }
+
+    @Test
+    void aRequestWithoutAnAnswerIsATimeout(Stack stack) throws Exception {
+        try (StubHttpServer dependency = new StubHttpServer(number -> exchange -> new CountDownLatch(1).await());
+                ExecutorFixture shop = open(stack, withTimeout(dependency.url(), Duration.ofMillis(200)))) {
+            assertThat(shop.repliesTo(shop.sendDue(NAME, "k"), 1).get(0))
+                    .containsEntry("tailrace-attempt", "1")
+                    .containsEntry("tailrace-error-class", "Timeout");
+        }
+    }
+
+    @Test
+    @Tag("long")
+    void aJobThatOutlastsItsProxyKeepsItsKeyAndUsesItsAttemptEvenThroughAStop(Stack stack) throws Exception {
+        try (StubHttpServer proxy = new StubHttpServer(number -> exchange -> {
+                    new StopSignal().sleep(Duration.ofMillis(number == 1 ? 5_100 : 0));
+                    exchange.sendResponseHeaders(number == 1 ? 504 : 204, -1);
+                });
+                ExecutorFixture shop =
+                        ExecutorFixture.open(stack, executor(withTimeout(proxy.url(), Duration.ofHours(1))))) {
+            ListAppender<ILoggingEvent> lines = new ListAppender<>();
+            lines.list = new CopyOnWriteArrayList<>();
+            lines.start();
+            Logger logger = (Logger) LoggerFactory.getLogger(WebhookHandler.class);
+            logger.addAppender(lines);
+            CommandExecutor stopping = shop.executor();
+            UUID id = shop.insert(NAME, "k");
+            stack.execute("UPDATE tailrace.internal_command SET max_attempts = 1");
+            shop.sendDue(id, NAME, "k", 0);
+            UUID next = shop.sendDue(NAME, "k");
+            shop.awaitUntil(() -> lines.list.toString().contains(id.toString()));
+            logger.detachAppender(lines);
+
+            String leased = "SELECT count(*) FROM tailrace.internal_command WHERE claimed_until > now() + '30 minutes'";
+            assertThat(shop.count(leased)).as("beyond external-lease").isOne();
+            stopping.close();
+            assertThat(shop.count(leased)).isOne();
+            assertThat(proxy.requests).hasSize(1);
+
+            stack.execute("UPDATE tailrace.internal_command SET claimed_until = now() WHERE id = '" + id + "'");
+            shop.executor();
+            shop.awaitStatus(next, "COMPLETED");
+            assertThat(shop.row(id)).containsEntry("status", "DEAD").containsEntry("attempts", "1");
+            assertThat(proxy.requests).hasSize(2);
         }
     }
 
@@ -193,7 +292,7 @@ class WebhookTest {
             stopping.close();
 
             assertThat(shop.count("SELECT count(*) FROM tailrace.internal_command WHERE claim_token = id"
-                            + " AND claimed_until - now() BETWEEN '30 minutes' AND '1 hour'"))
+                            + " AND claimed_until - now() BETWEEN '30 minutes' AND '61 minutes'"))
                     .isOne();
             assertThat(shop.count("SELECT (tailrace.cancel_command('" + id + "') = 'RUNNING')::int"))
                     .isOne();
@@ -216,7 +315,7 @@ class WebhookTest {
         try (StubHttpServer dependency = new StubHttpServer(number -> exchange -> {
                     byte[] secret = "t0ps3cret".getBytes(UTF_8);
                     exchange.getResponseHeaders().set("Location", "/moved");
-                    exchange.sendResponseHeaders(number == 1 ? 400 : 301, secret.length);
+                    exchange.sendResponseHeaders(number == 1 ? 400 : 303, secret.length);
                     exchange.getResponseBody().write(secret);
                 });
                 ExecutorFixture shop = open(stack, hook(dependency.url(), true))) {
@@ -228,7 +327,7 @@ class WebhookTest {
             UUID moved = shop.sendDue(NAME, "k");
             assertThat(shop.repliesTo(moved, 1).get(0))
                     .containsEntry("tailrace-reason", "rejected")
-                    .containsEntry("tailrace-error-message", "localhost returned HTTP 301; redirects are not followed");
+                    .containsEntry("tailrace-error-message", "localhost returned HTTP 303; redirects are not followed");
             assertThat(shop.row(bad).toString() + shop.row(moved) + shop.repliesTo(bad, 1))
                     .doesNotContain("t0ps3cret");
             assertThat(dependency.requests).hasSize(2);
@@ -236,14 +335,14 @@ class WebhookTest {
     }
 
     @Test
-    void rejectsPrivateAddressWithoutSendingRequest(Stack stack) throws Exception {
+    void aPrivateAddressLetsItsRowWaitWithoutARequest(Stack stack) throws Exception {
         try (StubHttpServer dependency = new StubHttpServer(number -> StubHttpServer.status(200));
                 ExecutorFixture shop = open(stack, hook(dependency.url(), false))) {
             UUID id = shop.sendDue(NAME, "k");
             assertThat(shop.repliesTo(id, 1).get(0))
-                    .containsEntry("tailrace-kind", "dead")
-                    .containsEntry("tailrace-reason", "rejected");
-            assertThat(shop.row(id).get("last_error")).contains("localhost resolves to", "allow-private");
+                    .containsEntry("tailrace-kind", "failed")
+                    .containsEntry("tailrace-attempt", "0");
+            assertThat(shop.row(id).get("last_error")).contains("is not public", "allow-private");
             assertThat(dependency.requests).isEmpty();
         }
     }
@@ -275,6 +374,10 @@ class WebhookTest {
                         ExecutorConfig.MissingHandler.DEAD,
                         Duration.ofMillis(300))
                 .with(Duration.ofMinutes(1), Map.of(NAME, hook));
+    }
+
+    private static WebhookConfig withTimeout(String url, Duration timeout) {
+        return new WebhookConfig(Secret.of(url), timeout, Duration.ofMinutes(1), Duration.ofHours(1), true, Map.of());
     }
 
     private static WebhookConfig hook(String url, boolean allowPrivate) {

@@ -5,6 +5,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.stream.Stream;
 
@@ -15,7 +16,7 @@ import java.util.stream.Stream;
 public record Leases(RowTable table) {
 
     private static final String RESERVE = """
-            UPDATE %s t SET claimed_until = pg_catalog.clock_timestamp() + ? * interval '1 millisecond',
+            UPDATE %s t SET claimed_until = pg_catalog.clock_timestamp() + ?::bigint * interval '1 millisecond',
                    claim_token = CASE WHEN ? AND pg_catalog.to_regproc(?) IS NOT NULL THEN q.id END
               FROM (SELECT ?::text AS subscription, ?::uuid AS id) q WHERE %s""";
 
@@ -57,10 +58,19 @@ public record Leases(RowTable table) {
      * attempt for that token, so it gets none there.
      */
     public void reserve(Connection connection, Claim claim, Duration time) throws SQLException {
+        reserve(connection, claim, OptionalLong.of(time.toMillis()));
+    }
+
+    /** Reserves a command without an end. It runs when it is due, and until then a cancellation is only remembered. */
+    public void reserveUntilNextRun(Connection connection, Claim claim) throws SQLException {
+        reserve(connection, claim, OptionalLong.empty());
+    }
+
+    private void reserve(Connection connection, Claim claim, OptionalLong millis) throws SQLException {
         Sql.run(
                 connection,
                 RESERVE.formatted(table.table, table.rowCondition),
-                time.toMillis(),
+                millis,
                 table instanceof CommandTable,
                 table.names.qualified("begin_external_delivery"),
                 table.channel,

@@ -2,11 +2,15 @@ package io.tailrace.executor.run;
 
 import io.tailrace.contract.Deadline;
 import io.tailrace.executor.claim.Claim;
+import io.tailrace.executor.claim.CommandTable;
 import io.tailrace.executor.claim.Leases;
 import io.tailrace.executor.claim.RowDecision;
+import io.tailrace.executor.metrics.ExecutorMetrics.Outcome;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import javax.sql.DataSource;
@@ -29,6 +33,7 @@ import org.slf4j.LoggerFactory;
  * <tr><td>the lease has committed</td><td>waits until the lease expires, then counts an attempt</td></tr>
  * <tr><td>the effect, before the stamp</td><td>does the same, and the effect happens again: at least once</td></tr>
  * <tr><td>a stop has interrupted a request and reserved the row</td><td>waits for its timeout, and counts no attempt</td></tr>
+ * <tr><td>a stop has interrupted the wait for a failed request</td><td>waits for its timeout, then counts an attempt</td></tr>
  * <tr><td>the stamp has committed</td><td>finds the stamp, as for any row</td></tr>
  * </table>
  *
@@ -42,15 +47,20 @@ final class ExternalRun {
 
     final Claim claim;
     final RowDecision.RunHandler decision;
+    final boolean isCancelRequested;
 
     private final DataSource pool;
     private final Leases leases;
     private final UUID token = UUID.randomUUID();
     private final Duration duration;
+
+    /** The lease lasts at least until then, so that a crash does not let two requests overlap. */
+    private final Deadline longestRequest;
+
     private volatile long renewedAtNanos = System.nanoTime();
     private boolean abandoned;
     private HandlerWatchdog.@Nullable WatchedRun run;
-    private volatile @Nullable Deadline abandonedRequest;
+    private volatile @Nullable RequestAbandoned abandonedRequest;
 
     /** Leases the row: writes the token in the claim's transaction. */
     ExternalRun(Connection connection, WorkerContext context, Claim claim, RowDecision.RunHandler decision)
@@ -60,7 +70,18 @@ final class ExternalRun {
         this.duration = context.channel().config().externalLease();
         this.claim = claim;
         this.decision = decision;
-        leases.acquire(connection, claim, token, duration);
+        this.longestRequest = Deadline.after(
+                decision.handler() instanceof RemoteHandler remote ? remote.longestRequest() : Duration.ZERO);
+        // Only a command that has snoozed can get here with a request; the claim cancels any other.
+        this.isCancelRequested = decision.handler() instanceof RemoteHandler
+                && claim.requireRow().progress().revision() > 0
+                && leases.table() instanceof CommandTable commands
+                && commands.isCancelRequested(connection, claim.id());
+        leases.acquire(connection, claim, token, nextLease());
+    }
+
+    private Duration nextLease() {
+        return Collections.max(List.of(duration, longestRequest.remaining()));
     }
 
     /** Turns the lease into a claim of this transaction. Empty when the lease is lost. */
@@ -68,16 +89,29 @@ final class ExternalRun {
         return leases.convertToClaim(connection, claim, token);
     }
 
-    /** Notes that the receiver of an interrupted request may go on working. */
-    void mayContinueUntil(Deadline timeout) {
-        abandonedRequest = timeout;
+    /** Notes that the endpoint of an interrupted request may go on working. */
+    void mayContinue(RequestAbandoned request) {
+        abandonedRequest = request;
     }
 
     /** Keeps the row from running again before an interrupted request has timed out. Call it while holding the claim. */
     void reserveForAbandonedRequest(Connection connection) throws SQLException {
-        Deadline timeout = abandonedRequest;
-        if (timeout != null && !timeout.isExpired()) {
-            leases.reserve(connection, claim, timeout.remaining());
+        RequestAbandoned request = abandonedRequest;
+        if (request != null && request.usesAttempt()) {
+            // Nobody renews this lease, and its expiry counts the attempt.
+            leases.acquire(connection, claim, token, request.limit().remaining());
+        } else if (request != null && !request.limit().isExpired()) {
+            leases.reserve(connection, claim, request.limit().remaining());
+        }
+    }
+
+    /** Keeps a cancellation from freeing the key while the endpoint works. Call it while holding the claim. */
+    void reserveIfStillWorking(Connection connection, RowDecision result) throws SQLException {
+        if (decision.handler() instanceof RemoteHandler
+                && leases.table() instanceof CommandTable
+                && result instanceof RowDecision.Wait wait
+                && wait.outcome() == Outcome.SNOOZED) {
+            leases.reserveUntilNextRun(connection, claim);
         }
     }
 
@@ -100,7 +134,7 @@ final class ExternalRun {
             return;
         }
         try (Connection connection = pool.getConnection()) {
-            boolean stillOwned = leases.renew(connection, claim.request(), token, duration);
+            boolean stillOwned = leases.renew(connection, claim.request(), token, nextLease());
             connection.commit();
             if (stillOwned) {
                 renewedAtNanos = requestNanos;

@@ -57,7 +57,7 @@ record ExternalRunner(WorkerContext context, HandlerInvoker invoker, RowStamper 
             return null;
         }
         if (outcome.thrown() instanceof RequestAbandoned request) {
-            run.mayContinueUntil(request.timeout());
+            run.mayContinue(request);
         }
         RowDecision decision = channel.policy(run.claim, conflicts, timeout).afterRun(outcome, null);
         return stamper.foresee(run.claim, context.reportToBreaker(run.claim, run.decision.probed(), outcome, decision));
@@ -79,6 +79,7 @@ record ExternalRunner(WorkerContext context, HandlerInvoker invoker, RowStamper 
             state.dropLease();
             batch.repeat(repeat);
         } else if (failure != null) {
+            phase.run().reserveIfStillWorking(connection, failure);
             stamper.stamp(connection, batch, claim, failure);
         } else if (!stamper.complete(RowTransaction.on(connection), batch, claim, phase.run().decision)) {
             throw RowStamper.claimLost();

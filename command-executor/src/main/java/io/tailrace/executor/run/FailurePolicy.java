@@ -58,6 +58,8 @@ record FailurePolicy(
     static final RowDecision CRASHED_IN_LAST_ATTEMPT =
             new RowDecision.MarkDead(0, Reason.RETRIES_EXHAUSTED, WORKER_DIED);
 
+    private static final String TIMEOUT_CLASS = "Timeout";
+
     private static final String HANDLER_MISSING_CLASS = "HandlerMissing";
 
     /** Error class of a handler that lacks a database privilege. */
@@ -220,8 +222,9 @@ record FailurePolicy(
     }
 
     private RowDecision afterException(Throwable thrown) {
-        if (thrown instanceof NoAnswer) {
-            return retryOrGiveUp(mask.detailsOf(RETURNED_FAILURE_CLASS, String.valueOf(thrown.getMessage())));
+        if (thrown instanceof RequestFailed request) {
+            String errorClass = request.isTimeout() ? TIMEOUT_CLASS : RETURNED_FAILURE_CLASS;
+            return retryOrGiveUp(mask.detailsOf(errorClass, String.valueOf(thrown.getMessage())), request.leastWait());
         }
         ErrorDetails errorDetails = mask.detailsOf(thrown);
         if (thrown instanceof PayloadUnreadable unreadable) {
@@ -274,11 +277,16 @@ record FailurePolicy(
     }
 
     private RowDecision retryOrGiveUp(ErrorDetails errorDetails) {
+        return retryOrGiveUp(errorDetails, Duration.ZERO);
+    }
+
+    private RowDecision retryOrGiveUp(ErrorDetails errorDetails, Duration leastWait) {
         int attempts = row.progress().attempts() + 1;
         if (attempts >= maxAttempts()) {
             return new RowDecision.MarkDead(1, Reason.RETRIES_EXHAUSTED, errorDetails);
         }
-        return new RowDecision.Wait(1, backoff(attempts), errorDetails, Outcome.FAILED);
+        Duration wait = Collections.max(List.of(retry.waitAfter(attempts, jitter), leastWait));
+        return new RowDecision.Wait(1, RetryTime.after(wait), errorDetails, Outcome.FAILED);
     }
 
     private RetryTime backoff(int attempts) {
@@ -286,11 +294,16 @@ record FailurePolicy(
     }
 
     private int maxAttempts() {
+        return maxAttempts(row, retry);
+    }
+
+    static int maxAttempts(ClaimedRow row, RetryPolicy retry) {
         return row.progress().maxAttempts().orElse(retry.maxAttempts());
     }
 
     private RowDecision timedOut(@Nullable Throwable thrown) {
-        return retryOrGiveUp(new ErrorDetails("Timeout", "the handler took longer than " + timeout, stackOf(thrown)));
+        return retryOrGiveUp(
+                new ErrorDetails(TIMEOUT_CLASS, "the handler took longer than " + timeout, stackOf(thrown)));
     }
 
     private String stackOf(@Nullable Throwable thrown) {

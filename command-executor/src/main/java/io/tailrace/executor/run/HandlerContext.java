@@ -39,6 +39,7 @@ class HandlerContext implements CommandContext, WebhookContext {
     private final CommandHandler handler;
 
     private @Nullable TailraceClient client;
+    private boolean isCancelRequested;
 
     /** Avoids parsing the payload twice, for the payload check and for the handler. */
     private @Nullable Object cachedPayload;
@@ -47,6 +48,12 @@ class HandlerContext implements CommandContext, WebhookContext {
         return claim.request().event() == null
                 ? new HandlerContext(claim, guarded, handler, channel)
                 : new EventHandlerContext(claim, guarded, handler, channel);
+    }
+
+    static HandlerContext of(ExternalRun run, CommandHandler handler, Channel channel) {
+        HandlerContext context = of(run.claim, null, handler, channel);
+        context.isCancelRequested = run.isCancelRequested;
+        return context;
     }
 
     private HandlerContext(Claim claim, @Nullable Connection guarded, CommandHandler handler, Channel channel) {
@@ -191,6 +198,16 @@ class HandlerContext implements CommandContext, WebhookContext {
     @Override
     public int attempt() {
         return row.progress().attempts() + 1;
+    }
+
+    @Override
+    public boolean isLastAttempt() {
+        return attempt() >= FailurePolicy.maxAttempts(row, channel.config().policyOf(row.name()));
+    }
+
+    @Override
+    public boolean isCancelRequested() {
+        return isCancelRequested;
     }
 
     private static final class EventHandlerContext extends HandlerContext implements EventContext {

@@ -85,7 +85,7 @@ public final class HandlerInvoker {
 
     /** Runs a handler without a connection and renews its lease. Interceptors are left out, since they may need the transaction. */
     HandlerOutcome callExternal(CommandHandler handler, ExternalRun run, Duration timeout, Runnable onEntry) {
-        Invocation call = new Invocation(handler, HandlerContext.of(run.claim, null, handler, channel), null, onEntry);
+        Invocation call = new Invocation(handler, HandlerContext.of(run, handler, channel), null, onEntry);
         Future<?> renewal = watchdog.scheduleRenewal(channel.config().externalLease(), run::renewWhenDue);
         try {
             HandlerOutcome outcome = call.run(() -> run.attach(watchdog.watch(null, timeout, run.claim)));

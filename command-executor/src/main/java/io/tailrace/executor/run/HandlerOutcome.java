@@ -32,7 +32,7 @@ record HandlerOutcome(
 
     boolean isTimeout() {
         return abortReason == HandlerWatchdog.AbortReason.TIMEOUT
-                || thrown instanceof NoAnswer
+                || (thrown instanceof RequestFailed request && request.isTimeout())
                 || (thrown != null && HandlerErrorKind.of(thrown) == HandlerErrorKind.TIMEOUT);
     }
 

@@ -40,6 +40,8 @@ public final class OutcomeLog {
     /** The start of a webhook's failure, or of its receiver's outage. The answer's excerpt comes later. */
     private static final Pattern HTTP_STATUS = Pattern.compile("\\S+ (?:returned |\\()(HTTP [0-9]{3})\\b");
 
+    private static final Pattern NO_ANSWER = Pattern.compile("the request to \\S+ was sent but got no valid response");
+
     private final ChannelHandlers handlers;
     private final ExecutorMetrics metrics;
     private final UnavailabilityTracker unavailableRows;
@@ -166,7 +168,12 @@ public final class OutcomeLog {
     static String causeForHistory(ErrorDetails error) {
         Matcher status = HTTP_STATUS.matcher(error.message());
         boolean isException = error.errorClass().contains(".");
-        return !isException && status.lookingAt() ? status.group(1) : error.rootClass();
+        if (!isException && status.lookingAt()) {
+            return status.group(1);
+        }
+        boolean hasNoAnswer = error.errorClass().equals(FailurePolicy.RETURNED_FAILURE_CLASS)
+                && NO_ANSWER.matcher(error.message()).lookingAt();
+        return hasNoAnswer ? "NoAnswer" : error.rootClass();
     }
 
     void count(String name, Outcome outcome) {

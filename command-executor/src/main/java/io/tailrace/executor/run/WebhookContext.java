@@ -21,6 +21,12 @@ public interface WebhookContext extends ExternalContext {
     /** Returns {@code commands}, or the name of the subscription. */
     String channelName();
 
+    /** Whether a failure of this run makes the row a dead letter. */
+    boolean isLastAttempt();
+
+    /** Whether somebody has requested the cancellation of a command whose endpoint was still working. */
+    boolean isCancelRequested();
+
     /** Returns the mask of the row's secrets. */
     SecretMask mask();
 }

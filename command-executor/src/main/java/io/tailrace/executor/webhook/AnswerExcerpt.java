@@ -43,7 +43,23 @@ final class AnswerExcerpt {
     /** A segment of a path that is more likely a token than a word. */
     private static final Pattern TOKEN = Pattern.compile("(?=.*[0-9A-Z]).{8,}|.{20,}");
 
+    /** A value or a segment of a path that tells nothing secret, such as {@code prod}, {@code send-mail} or {@code v2}. */
+    private static final Pattern PLAIN = Pattern.compile("(?!.{20})([a-z]+([-_./][a-z]+)*|v?[0-9]{0,3})");
+
+    /** The name of a header whose value is a secret, however plain it looks. */
+    private static final Pattern CREDENTIAL =
+            Pattern.compile("(?i)auth|key|token|secret|pass|pwd|cookie|sig|cred|session|code|pin");
+
+    private static final Pattern PAGE_START = Pattern.compile("(?i)\\s*<(!doctype html|html)");
+
     private AnswerExcerpt() {}
+
+    /** Whether the body is a whole HTML document, as servers and frameworks send before any job has seen the request. */
+    static boolean isHtmlPage(AnswerBody.Start body) {
+        return PAGE_START
+                .matcher(new String(body.bytes(), StandardCharsets.ISO_8859_1))
+                .lookingAt();
+    }
 
     /**
      * Returns the excerpt, or an empty text if there is nothing to show.
@@ -69,18 +85,21 @@ final class AnswerExcerpt {
                 : line.substring(0, line.offsetByCodePoints(0, MAX_LENGTH - 1)) + "…";
     }
 
-    /** Returns what a receiver might quote of a webhook's URL and headers. */
+    /** Returns what a receiver might quote of a webhook's URL and headers, apart from plain words. */
     static List<String> secretsOf(WebhookConfig config) {
         List<String> secrets = new ArrayList<>();
-        config.headers().values().forEach(value -> {
+        config.headers().forEach((name, value) -> {
             String text = value.reveal().strip();
+            if (PLAIN.matcher(text).matches() && !CREDENTIAL.matcher(name).find()) {
+                return;
+            }
             secrets.add(text);
             // The credentials without their scheme, such as Bearer.
             secrets.add(text.substring(text.lastIndexOf(' ') + 1));
         });
         URI uri = config.uri();
         Stream.of(uri.getRawPath(), uri.getPath())
-                .filter(path -> path != null && path.length() > 1)
+                .filter(path -> path != null && !Stream.of(path.split("/", -1)).allMatch(PLAIN.asMatchPredicate()))
                 .forEach(path -> {
                     secrets.add(path);
                     Stream.of(path.split("/", -1))

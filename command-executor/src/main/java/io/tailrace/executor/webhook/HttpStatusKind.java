@@ -4,29 +4,58 @@ import io.tailrace.contract.config.WebhookSettings.ServerErrors;
 
 /** Classifies a webhook's HTTP response status by its effect on the row. Documented in docs/use/external.md. */
 enum HttpStatusKind {
-    /** The row is done. */
+    /** The row is done, unless the answer asks for a snooze. */
     ACCEPTED,
-    /** The receiver asks for a pause. */
+    /** The endpoint asks for a pause. */
     BUSY,
     /** Either an outage or a fault of this row; see {@link WebhookFailureTracker}. */
     SERVER_ERROR,
-    /** May succeed after a deployment, a credential renewal or a conflicting request; the retry policy applies. */
+    /** A proxy has given up waiting, either for the job or for a connection to the application. */
+    GATEWAY_TIMEOUT,
+    /** Either a wrong URL or credential, or a fault of this row. */
+    MISDIRECTED,
+    /** May succeed after a deployment or a conflicting request; the retry policy applies. */
     RETRIABLE,
     /** A permanent failure: a retry would get the same response. */
     REJECTED;
 
+    /** Returns the kind of an answer that has come early. */
     static HttpStatusKind of(int status, ServerErrors serverErrors) {
         return switch (status) {
             case 429, 503 -> BUSY;
-            // A proxy has not reached the receiver. Those above 520 are Cloudflare's, and 529 means overloaded.
+            // A proxy has not reached the endpoint. Those above 520 are Cloudflare's, and 529 means overloaded.
             case 502, 504, 521, 522, 523, 524, 525, 526, 529, 530 -> SERVER_ERROR;
-            case 302, 307, 401, 403, 404, 405, 407, 408, 409, 421, 423, 424, 425, 499 -> RETRIABLE;
+            case 401, 403, 404, 405, 407, 421 -> MISDIRECTED;
+            case 408, 409, 423, 424, 425, 499 -> RETRIABLE;
+            // The endpoint has handled the request, and points to its result.
+            case 303 -> REJECTED;
             default ->
                 switch (status / 100) {
                     case 2 -> ACCEPTED;
+                    case 3 -> MISDIRECTED;
                     case 5 -> serverErrors == ServerErrors.WAIT ? SERVER_ERROR : RETRIABLE;
                     default -> REJECTED;
                 };
         };
+    }
+
+    /** Returns the kind of an answer for which {@link #mayStillRun} holds. */
+    static HttpStatusKind ofLate(int status) {
+        return switch (status) {
+            // Heroku's timeout, but also an application that has waited for its database.
+            case 503 -> SERVER_ERROR;
+            case 504 -> GATEWAY_TIMEOUT;
+            default -> RETRIABLE;
+        };
+    }
+
+    /** Whether the answer may come from a proxy that has lost sight of a running request. */
+    static boolean mayStillRun(Answer answer) {
+        return answer.time().isLate()
+                && switch (answer.statusCode()) {
+                    case 408, 499, 502, 504, 520, 524 -> true;
+                    case 503 -> answer.header(RetryAfter.HEADER).isEmpty();
+                    default -> false;
+                };
     }
 }

@@ -29,6 +29,13 @@ final class NetworkFailure {
     private static final Cause NO_TLS =
             cause(SSLException.class, "plaintext connection", "its port does not speak TLS");
 
+    /** Django gives that, and RFC 9112, 6.3, ends such a response after its headers. */
+    private static final Cause NO_CONTENT_WITH_BODY =
+            cause(IOException.class, "with 204 response", "HTTP 204 announces a body");
+
+    private static final String UNTRUSTED =
+            "its certificate is not trusted; add its issuer to the trust store of -Djavax.net.ssl.trustStore";
+
     /** The most particular come first. */
     private static final List<Cause> CAUSES = List.of(
             cause(UnknownHostException.class, "DNS has no address for it"),
@@ -36,11 +43,11 @@ final class NetworkFailure {
             cause(HttpTimeoutException.class, "timed out"),
             cause(CertificateExpiredException.class, "its certificate has expired"),
             cause(CertificateNotYetValidException.class, "its certificate is not valid yet"),
-            cause(CertPathBuilderException.class, "its certificate is not trusted"),
-            cause(CertPathValidatorException.class, "its certificate is not trusted"),
+            cause(CertPathBuilderException.class, UNTRUSTED),
+            cause(CertPathValidatorException.class, UNTRUSTED),
             cause(CertificateException.class, "No subject alternative", "its certificate is for another host"),
             cause(CertificateException.class, "No name matching", "its certificate is for another host"),
-            cause(CertificateException.class, "its certificate is not trusted"),
+            cause(CertificateException.class, UNTRUSTED),
             NO_TLS,
             cause(SSLException.class, "bad_certificate", "it requires another client certificate"),
             cause(SSLException.class, "certificate_required", "it requires another client certificate"),
@@ -51,7 +58,6 @@ final class NetworkFailure {
 
     /** The receiver has answered, so it has got the request. */
     private static final List<Cause> INVALID_ANSWERS = List.of(
-            cause(IOException.class, "with 204 response", "HTTP 204 must not announce a body"),
             cause(ProtocolException.class, "not HTTP, or too many headers"),
             // Java 17 throws this for a Content-Length that is no number.
             cause(NumberFormatException.class, "not HTTP, or too many headers"));
@@ -64,6 +70,10 @@ final class NetworkFailure {
 
     static boolean isInvalidAnswer(IOException failure) {
         return find(INVALID_ANSWERS, failure).isPresent();
+    }
+
+    static boolean isNoContentWithBody(IOException failure) {
+        return find(List.of(NO_CONTENT_WITH_BODY), failure).isPresent();
     }
 
     static boolean isPortWithoutTls(IOException failure) {

@@ -10,6 +10,8 @@ import java.util.regex.Pattern;
 /** Parses the HTTP {@code Retry-After} header (RFC 9110, 10.2.3), given as seconds or a date. */
 final class RetryAfter {
 
+    static final String HEADER = "Retry-After";
+
     /** Prevents a busy loop if the receiver sends 0. */
     static final Duration MIN_DELAY = Duration.ofSeconds(1);
 

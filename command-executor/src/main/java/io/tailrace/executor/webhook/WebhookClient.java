@@ -13,6 +13,7 @@ import java.net.URI;
 import java.net.UnknownHostException;
 import java.net.http.HttpClient;
 import java.net.http.HttpConnectTimeoutException;
+import java.net.http.HttpHeaders;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
@@ -27,6 +28,9 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -48,7 +52,7 @@ final class WebhookClient {
     /** The maximum number of addresses tried per request. */
     static final int MAX_ADDRESSES = 3;
 
-    /** How long the body of a response is read, unless the request's timeout ends sooner. */
+    /** How long the body of a response is read, unless the request's limit ends sooner. */
     private static final Duration BODY_TIMEOUT = Duration.ofSeconds(5);
 
     /** Bounds the connections that a receiver can keep open with slow bodies, beyond those of the workers. */
@@ -81,8 +85,15 @@ final class WebhookClient {
     static final class NonPublicAddressException extends Exception {
         private static final long serialVersionUID = 1L;
 
+        private final String address;
+
         NonPublicAddressException(String host, InetAddress address) {
             super("%s resolves to %s, which is not public".formatted(host, address.getHostAddress()));
+            this.address = address.getHostAddress();
+        }
+
+        String address() {
+            return address;
         }
     }
 
@@ -90,12 +101,19 @@ final class WebhookClient {
     static final class NoResponseException extends IOException {
         private static final long serialVersionUID = 1L;
 
-        NoResponseException(IOException cause) {
-            this(NetworkFailure.describe(cause), cause);
+        private final transient RequestTime time;
+
+        NoResponseException(IOException cause, RequestTime time) {
+            this(NetworkFailure.describe(cause), cause, time);
         }
 
-        NoResponseException(String problem, IOException cause) {
+        NoResponseException(String problem, IOException cause, RequestTime time) {
             super(problem, cause);
+            this.time = time;
+        }
+
+        RequestTime time() {
+            return time;
         }
     }
 
@@ -180,16 +198,17 @@ final class WebhookClient {
      * Sends a POST and waits for the response headers. Tries the next address only if connecting failed, because a sent
      * request may have taken effect. The caller must await or discard the body.
      *
+     * @param onOverdue runs when the timeout has passed; the wait then goes on until {@link RequestTime#limitOf}
      * @throws RequestAbandoned if the thread was interrupted after the request may have been sent
      * @throws NoResponseException if the request was sent but got no valid response
      * @throws IOException if connecting failed and nothing was sent
      */
-    HttpResponse<AnswerBody> post(byte[] body, Map<String, String> headers)
+    Answer post(byte[] body, Map<String, String> headers, Runnable onOverdue)
             throws IOException, InterruptedException, NonPublicAddressException {
         IOException lastError = new UnknownHostException(host());
         for (InetAddress address : resolveAddresses()) {
             try {
-                return post(buildRequest(address, body, headers));
+                return new Exchange(buildRequest(address, body, headers), onOverdue).run();
             } catch (NoResponseException e) {
                 throw e;
             } catch (IOException connectError) {
@@ -199,58 +218,104 @@ final class WebhookClient {
         throw lastError;
     }
 
-    private HttpResponse<AnswerBody> post(HttpRequest request) throws IOException, InterruptedException {
-        Deadline window = Deadline.after(resendWindow);
-        try {
-            return send(request);
-        } catch (HttpConnectTimeoutException | ConnectException | SSLHandshakeException connectError) {
-            throw connectError;
-        } catch (HttpTimeoutException e) {
-            throw new NoResponseException(e);
-        } catch (IOException failed) {
-            if (NetworkFailure.isPortWithoutTls(failed)) {
-                throw failed;
-            }
-            if (NetworkFailure.isInvalidAnswer(failed) || window.isExpired()) {
-                throw new NoResponseException(failed);
-            }
-            return resend(request, failed);
-        }
-    }
+    /** One request to one address. */
+    private final class Exchange {
 
-    /** Usually the server had closed a pooled connection. Otherwise the idempotency key identifies the duplicate. */
-    private HttpResponse<AnswerBody> resend(HttpRequest request, IOException first)
-            throws NoResponseException, InterruptedException {
-        try {
-            return send(request);
-        } catch (ConnectException again) {
-            // The first request may have crashed the receiver.
-            throw new NoResponseException(
-                    NetworkFailure.describe(first) + ", then " + NetworkFailure.describe(again), again);
-        } catch (IOException again) {
-            throw new NoResponseException(again);
-        }
-    }
+        private final HttpRequest request;
+        private final Runnable onOverdue;
+        private final Duration longest = RequestTime.limitOf(config.timeout());
+        private final Deadline limit = Deadline.after(longest);
+        private final Deadline timeout = Deadline.after(config.timeout());
 
-    private HttpResponse<AnswerBody> send(HttpRequest request) throws IOException, InterruptedException {
-        if (Thread.interrupted()) {
-            throw new InterruptedException("interrupted before the request was sent");
+        Exchange(HttpRequest request, Runnable onOverdue) {
+            this.request = request;
+            this.onOverdue = onOverdue;
         }
-        Deadline timeout = Deadline.after(config.timeout());
-        CompletableFuture<HttpResponse<AnswerBody>> answer = client.sendAsync(
-                request,
-                response ->
-                        new AnswerBody(Collections.min(List.of(BODY_TIMEOUT, timeout.remaining())), backgroundDrains));
-        try {
-            return answer.get();
-        } catch (InterruptedException e) {
-            answer.cancel(true);
-            throw new RequestAbandoned(timeout);
-        } catch (ExecutionException e) {
-            // The client keeps a connection and its buffers for ever after headers that it cannot parse. Cancelling
-            // closes it, but only through a future that is not completed. HttpClient.send offers no such future.
-            answer.newIncompleteFuture().cancel(true);
-            throw e.getCause() instanceof IOException failure ? failure : new IOException(e.getCause());
+
+        Answer run() throws IOException, InterruptedException {
+            Deadline window = Deadline.after(resendWindow);
+            try {
+                return send();
+            } catch (HttpConnectTimeoutException | ConnectException | SSLHandshakeException connectError) {
+                throw connectError;
+            } catch (HttpTimeoutException e) {
+                throw new NoResponseException(e, time());
+            } catch (IOException failed) {
+                if (NetworkFailure.isPortWithoutTls(failed)) {
+                    throw failed;
+                }
+                if (NetworkFailure.isInvalidAnswer(failed) || window.isExpired()) {
+                    throw new NoResponseException(failed, time());
+                }
+                return resend(failed);
+            }
+        }
+
+        /** Usually the server had closed a pooled connection. Otherwise the idempotency key identifies the duplicate. */
+        private Answer resend(IOException first) throws NoResponseException, InterruptedException {
+            try {
+                return send();
+            } catch (ConnectException again) {
+                // The first request may have crashed the endpoint.
+                throw new NoResponseException(
+                        NetworkFailure.describe(first) + ", then " + NetworkFailure.describe(again), again, time());
+            } catch (IOException again) {
+                throw new NoResponseException(again, time());
+            }
+        }
+
+        private Answer send() throws IOException, InterruptedException {
+            if (Thread.interrupted()) {
+                throw new InterruptedException("interrupted before the request was sent");
+            }
+            AtomicReference<Answer> begun = new AtomicReference<>();
+            CompletableFuture<HttpResponse<AnswerBody>> response = client.sendAsync(request, head -> {
+                Answer answer = answer(head.statusCode(), head.headers());
+                begun.set(answer);
+                return answer.body();
+            });
+            try {
+                await(response);
+                return Objects.requireNonNull(begun.get());
+            } catch (InterruptedException e) {
+                response.cancel(true);
+                throw new RequestAbandoned(limit, false);
+            } catch (ExecutionException e) {
+                // The client keeps a connection and its buffers for ever after headers that it cannot parse. Cancelling
+                // closes it, but only through a future that is not completed. HttpClient.send offers no such future.
+                response.newIncompleteFuture().cancel(true);
+                IOException failure = e.getCause() instanceof IOException io ? io : new IOException(e.getCause());
+                return withoutBody(begun.get(), failure);
+            }
+        }
+
+        private void await(CompletableFuture<?> response) throws InterruptedException, ExecutionException {
+            try {
+                response.get(timeout.remainingNanos(), TimeUnit.NANOSECONDS);
+            } catch (TimeoutException e) {
+                onOverdue.run();
+                response.get();
+            }
+        }
+
+        /** The status decides, whatever is wrong with the framing of the body. */
+        private Answer withoutBody(@Nullable Answer begun, IOException failure) throws IOException {
+            if (begun == null && !NetworkFailure.isNoContentWithBody(failure)) {
+                throw failure;
+            }
+            // The client shows nothing of a 204 that announces a body.
+            Answer answer = begun != null ? begun : answer(204, HttpHeaders.of(Map.of(), (name, value) -> true));
+            answer.body().onError(failure);
+            return answer;
+        }
+
+        private Answer answer(int status, HttpHeaders headers) {
+            Duration bodyTimeout = Collections.min(List.of(BODY_TIMEOUT, limit.remaining()));
+            return new Answer(status, headers, new AnswerBody(bodyTimeout, backgroundDrains), request, time());
+        }
+
+        private RequestTime time() {
+            return new RequestTime(longest.minus(limit.remaining()), limit);
         }
     }
 
@@ -300,7 +365,7 @@ final class WebhookClient {
 
     private HttpRequest buildRequest(InetAddress address, byte[] body, Map<String, String> headers) {
         HttpRequest.Builder request = HttpRequest.newBuilder(uriFor(address))
-                .timeout(config.timeout())
+                .timeout(RequestTime.limitOf(config.timeout()))
                 .header("Host", uri.getPort() < 0 ? host() : host() + ":" + uri.getPort())
                 .POST(BodyPublishers.ofByteArray(body));
         headers.forEach(request::setHeader);

@@ -9,18 +9,16 @@ import io.tailrace.contract.config.WebhookConfig;
 import io.tailrace.contract.config.WebhookSettings;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.executor.endpoint.Endpoint;
-import io.tailrace.executor.endpoint.Endpoint.Outcome;
 import io.tailrace.executor.endpoint.Endpoints;
 import io.tailrace.executor.handler.ExternalContext;
 import io.tailrace.executor.handler.ExternalHandler;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.handler.Result;
-import io.tailrace.executor.run.NoAnswer;
+import io.tailrace.executor.run.RemoteHandler;
+import io.tailrace.executor.run.RequestFailed;
 import io.tailrace.executor.run.WebhookContext;
 import java.io.IOException;
 import java.net.InetAddress;
-import java.net.http.HttpResponse;
-import java.net.http.HttpTimeoutException;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -31,8 +29,8 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Runs a row by posting its payload to a webhook and mapping the HTTP status to a result. Thread-safe. */
-public final class WebhookHandler implements ExternalHandler {
+/** Runs a row by posting its payload to a webhook; {@link AnswerPolicy} decides what the answer means. Thread-safe. */
+public final class WebhookHandler implements RemoteHandler {
 
     /** Added to the request timeouts to allow for DNS resolution. A longer run is considered hung. */
     private static final Duration DNS_ALLOWANCE = Duration.ofSeconds(60);
@@ -44,9 +42,8 @@ public final class WebhookHandler implements ExternalHandler {
     private final Endpoint endpoint;
     private final Optional<WebhookSigner> signer;
     private final List<String> configuredSecrets;
-    private final Clock clock;
     private final @Nullable Tracing tracing;
-    private final WebhookFailureTracker failures = new WebhookFailureTracker();
+    private final AnswerPolicy policy;
 
     private WebhookHandler(
             String name, WebhookSettings settings, Endpoints endpoints, Clock clock, @Nullable Tracing tracing) {
@@ -57,7 +54,7 @@ public final class WebhookHandler implements ExternalHandler {
         this.endpoint = endpoints.of(config.uri());
         this.signer = settings.secret().map(secret -> new WebhookSigner(settings.section(), secret, clock));
         this.configuredSecrets = AnswerExcerpt.secretsOf(config);
-        this.clock = clock;
+        this.policy = new AnswerPolicy(settings, endpoint, clock, this::secretsIn);
         this.tracing = tracing;
         client.validateHeaders();
     }
@@ -142,43 +139,37 @@ public final class WebhookHandler implements ExternalHandler {
     public Optional<Duration> timeout() {
         return Optional.of(config.connectTimeout()
                 .multipliedBy(WebhookClient.MAX_ADDRESSES)
-                .plus(config.timeout().multipliedBy(2))
+                .plus(longestRequest().multipliedBy(2))
                 .plus(DNS_ALLOWANCE));
     }
 
     @Override
-    public Result call(ExternalContext context) throws InterruptedException, NoAnswer {
+    public Duration longestRequest() {
+        return RequestTime.limitOf(config.timeout());
+    }
+
+    @Override
+    public Result call(ExternalContext context) throws InterruptedException, RequestFailed {
         WebhookContext row = (WebhookContext) context;
         Endpoint.Request request = endpoint.begin(row.name());
         try {
-            HttpResponse<AnswerBody> response = postInSpan(row);
-            request.end(outcomeOf(response));
-            return toResult(row, response);
+            return policy.onAnswer(row, request, postInSpan(row, () -> policy.onOverdue(row, request)));
         } catch (WebhookClient.NonPublicAddressException e) {
-            return Result.rejected(
-                    "%s; to allow it, set %s.allow-private: true".formatted(e.getMessage(), settings.section()));
+            return policy.onNonPublicAddress(row, request, e.address());
         } catch (WebhookClient.NoResponseException sent) {
-            String problem = "the request to %s was sent but got no valid response (%s)"
-                    .formatted(client.host(), sent.getMessage());
-            if (sent.getCause() instanceof HttpTimeoutException) {
-                request.end(Outcome.TIMED_OUT);
-                throw new NoAnswer(problem);
-            }
-            return Result.failure(problem);
+            return policy.onNoResponse(row, request, sent);
         } catch (IOException down) {
-            request.end(Outcome.UNREACHABLE);
-            return Result.unavailable(
-                    "%s (%s)".formatted(client.host(), NetworkFailure.describe(down)), config.retryAfter());
+            return policy.onNoConnection(request, down);
         }
     }
 
     /** The span names the host but not the URL, whose path or query may be a secret. */
-    private HttpResponse<AnswerBody> postInSpan(WebhookContext row)
+    private Answer postInSpan(WebhookContext row, Runnable onOverdue)
             throws IOException, InterruptedException, WebhookClient.NonPublicAddressException {
         Optional<W3cContext> stored =
                 W3cContext.parse(row.origin().traceparent(), row.headers().get(W3cContext.TRACESTATE));
         if (tracing == null) {
-            return post(row, stored);
+            return post(row, stored, onOverdue);
         }
         OpenSpan span = tracing.start(new SpanSpec(
                 SpanSpec.Kind.WEBHOOK,
@@ -186,9 +177,9 @@ public final class WebhookHandler implements ExternalHandler {
                 stored,
                 Map.of("http.request.method", "POST", "server.address", client.host())));
         try {
-            HttpResponse<AnswerBody> response = post(row, span.context().or(() -> stored));
+            Answer response = post(row, span.context().or(() -> stored), onOverdue);
             span.set("http.response.status_code", response.statusCode());
-            if (kindOf(response) != HttpStatusKind.ACCEPTED) {
+            if (!response.isAccepted()) {
                 span.fail(Integer.toString(response.statusCode()));
             }
             return response;
@@ -200,68 +191,16 @@ public final class WebhookHandler implements ExternalHandler {
         }
     }
 
-    private HttpResponse<AnswerBody> post(WebhookContext row, Optional<W3cContext> trace)
+    private Answer post(WebhookContext row, Optional<W3cContext> trace, Runnable onOverdue)
             throws IOException, InterruptedException, WebhookClient.NonPublicAddressException {
-        byte[] body = row.payload().map(Bytes::array).orElse(new byte[0]);
+        byte[] body = WebhookHeaders.bodyOf(row).map(Bytes::array).orElse(new byte[0]);
         Map<String, String> headers = WebhookHeaders.of(row, settings.sendOrigin(), trace);
         signer.ifPresent(each -> headers.putAll(each.sign(row.id(), body)));
-        return client.post(body, headers);
-    }
-
-    private HttpStatusKind kindOf(HttpResponse<AnswerBody> response) {
-        return HttpStatusKind.of(response.statusCode(), settings.serverErrors());
-    }
-
-    private Outcome outcomeOf(HttpResponse<AnswerBody> response) {
-        return switch (kindOf(response)) {
-            case ACCEPTED -> Outcome.ACCEPTED;
-            case BUSY -> Outcome.BUSY;
-            case SERVER_ERROR -> response.statusCode() == 500 ? Outcome.ANSWERED : Outcome.UNREACHABLE;
-            case RETRIABLE, REJECTED -> Outcome.ANSWERED;
-        };
-    }
-
-    private Result toResult(WebhookContext row, HttpResponse<AnswerBody> response) {
-        HttpStatusKind kind = kindOf(response);
-        return switch (kind) {
-            case ACCEPTED -> {
-                response.body().discard();
-                failures.accepted(row.id());
-                yield Result.success();
-            }
-            case BUSY, SERVER_ERROR ->
-                failures.usesAttempt(row.id(), kind, clock.instant())
-                        ? Result.failure(describe(row, response))
-                        : unavailable(response);
-            case RETRIABLE -> Result.failure(describe(row, response));
-            case REJECTED -> Result.rejected(describe(row, response));
-        };
-    }
-
-    /** Has no excerpt, because this text is also logged and becomes the note of a circuit breaker's pause. */
-    private Result unavailable(HttpResponse<AnswerBody> response) {
-        response.body().discard();
-        return Result.unavailable(
-                "%s (HTTP %d)".formatted(client.host(), response.statusCode()),
-                RetryAfter.of(response.headers().firstValue("Retry-After"), clock.instant(), config.retryAfter()));
-    }
-
-    /** Stored format: the groups of dead letters find the status and the excerpt in it. */
-    private String describe(WebhookContext row, HttpResponse<AnswerBody> response) {
-        int status = response.statusCode();
-        String head = "%s returned HTTP %d".formatted(client.host(), status);
-        if (status / 100 == 3) {
-            // The body of a redirect only repeats its target, which may hold a token.
-            response.body().discard();
-            return head + "; redirects are not followed";
-        }
-        String type = response.headers().firstValue("Content-Type").orElse("");
-        String excerpt = AnswerExcerpt.of(response.body().await(), type, row.mask(), secretsIn(response));
-        return excerpt.isEmpty() ? head : head + ": " + excerpt;
+        return client.post(body, headers, onOverdue);
     }
 
     /** Whoever knows a signature can repeat its request for some minutes. */
-    private List<String> secretsIn(HttpResponse<AnswerBody> response) {
+    private List<String> secretsIn(Answer response) {
         List<String> secrets = new ArrayList<>(configuredSecrets);
         signer.ifPresent(each -> secrets.addAll(each.secrets()));
         response.request()

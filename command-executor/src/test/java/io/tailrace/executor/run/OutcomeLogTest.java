@@ -67,6 +67,8 @@ class OutcomeLogTest {
     void theHistoryGetsAWebhooksStatusButNothingOfItsAnswer() {
         assertThat(cause("Failure", "shop.test returned HTTP 422: secret")).isEqualTo("HTTP 422");
         assertThat(cause("Unavailable", "shop.test (HTTP 503) is unavailable")).isEqualTo("HTTP 503");
+        assertThat(cause("Failure", "the request to shop.test was sent but got no valid response (connection closed)"))
+                .isEqualTo("NoAnswer");
         assertThat(cause("Failure", "card 4711 returned HTTP 422")).isEqualTo("Failure");
         assertThat(cause("java.io.IOException", "bank returned HTTP 500")).isEqualTo("java.io.IOException");
     }

@@ -55,6 +55,19 @@ class AnswerExcerptTest {
     }
 
     @Test
+    void plainWordsOfTheHeadersAndThePathAreNoSecrets() {
+        Map<String, Secret> headers = Map.of(
+                "X-Env", Secret.of("prod"),
+                "X-Version", Secret.of("2"),
+                "X-Api-Key", Secret.of("swordfish"),
+                "X-Other", Secret.of("hunter2"));
+        Secret url = Secret.of("https://hooks.example/v2/send-mail/");
+
+        assertThat(AnswerExcerpt.secretsOf(new WebhookConfig(url, SECOND, SECOND, SECOND, false, headers)))
+                .containsExactlyInAnyOrder("swordfish", "hunter2");
+    }
+
+    @Test
     void anythingButUtf8GivesOnlyItsType() {
         assertThat(excerpt("QQZoë<b>&'".getBytes(ISO_8859_1), true, "text/plain; charset=latin1", ROW))
                 .isEqualTo("(text/plain)");

@@ -22,10 +22,13 @@ final class TestRow implements WebhookContext {
     Origin origin = new Origin("north", "u7", "clerk,admin", "c-1", "k-1", null);
     Map<String, String> headers = Map.of();
     SecretMask mask = SecretMask.NONE;
+    UUID id = ID;
+    boolean isLastAttempt;
+    boolean isCancelRequested;
 
     @Override
     public UUID id() {
-        return ID;
+        return id;
     }
 
     @Override
@@ -96,6 +99,16 @@ final class TestRow implements WebhookContext {
     @Override
     public Optional<Received> received() {
         return received;
+    }
+
+    @Override
+    public boolean isLastAttempt() {
+        return isLastAttempt;
+    }
+
+    @Override
+    public boolean isCancelRequested() {
+        return isCancelRequested;
     }
 
     @Override

@@ -78,22 +78,25 @@ class WebhookClientTest {
             WebhookClient.HostResolver rebinding =
                     host -> new InetAddress[] {lookups.getAndIncrement() == 0 ? LOOPBACK : internal};
             WebhookClient refused = guarded("http://hooks.example:" + notListening.getLocalPort(), rebinding);
-            assertThatThrownBy(() -> refused.post(new byte[0], Map.of())).isInstanceOf(IOException.class);
+            assertThatThrownBy(() -> refused.post(new byte[0], Map.of(), () -> {}))
+                    .isInstanceOf(IOException.class);
             assertThat(lookups.getAndSet(0)).isOne();
 
             WebhookClient rebound = guarded(url, rebinding);
-            assertThat(rebound.post(new byte[0], Map.of()).uri()).hasHost("127.0.0.1");
+            assertThat(rebound.post(new byte[0], Map.of(), () -> {}).request().uri())
+                    .hasHost("127.0.0.1");
             assertThat(lookups).hasValue(1);
             WebhookClient mixed = guarded(url, host -> new InetAddress[] {LOOPBACK, internal});
             for (WebhookClient client : List.of(rebound, mixed)) {
-                assertThatThrownBy(() -> client.post(new byte[0], Map.of()))
+                assertThatThrownBy(() -> client.post(new byte[0], Map.of(), () -> {}))
                         .isInstanceOf(WebhookClient.NonPublicAddressException.class)
                         .hasMessageContaining("hooks.example resolves to " + internal.getHostAddress());
             }
             assertThat(hosts).hasSize(1);
 
             WebhookClient allowed = new WebhookClient(config(url, true), host -> new InetAddress[] {LOOPBACK}, null);
-            assertThat(allowed.post(new byte[] {1}, Map.of()).statusCode()).isEqualTo(204);
+            assertThat(allowed.post(new byte[] {1}, Map.of(), () -> {}).statusCode())
+                    .isEqualTo(204);
             assertThat(hosts).hasSize(2).containsOnly("hooks.example:%d /in?a=b%%20c".formatted(port));
         } finally {
             server.stop(0);
@@ -112,11 +115,11 @@ class WebhookClientTest {
         int port = withTlsServer(hostKeys, server -> {
             int serverPort = server.getAddress().getPort();
             assertThat(client("hooks.example", serverPort, shared)
-                            .post(new byte[0], Map.of())
+                            .post(new byte[0], Map.of(), () -> {})
                             .statusCode())
                     .isEqualTo(204);
             // The first request left a TLS session that must not be resumed for another host.
-            assertThatThrownBy(() -> client("other.example", serverPort, shared).post(new byte[0], Map.of()))
+            assertThatThrownBy(() -> client("other.example", serverPort, shared).post(new byte[0], Map.of(), () -> {}))
                     .isInstanceOfSatisfying(SSLException.class, describedAs("its certificate is for another host"));
         });
         assertThat(hosts).containsExactly("hooks.example:%d /".formatted(port));
@@ -124,13 +127,14 @@ class WebhookClientTest {
         withTlsServer(addressKeys, server -> {
             int serverPort = server.getAddress().getPort();
             assertThatThrownBy(() -> client("hooks.example", serverPort, context(addressKeys))
-                            .post(new byte[0], Map.of()))
+                            .post(new byte[0], Map.of(), () -> {}))
                     .isInstanceOf(SSLException.class)
                     .hasMessageContaining("hooks.example");
-            assertThatThrownBy(() -> client("127.0.0.1", serverPort, shared).post(new byte[0], Map.of()))
-                    .isInstanceOfSatisfying(SSLException.class, describedAs("its certificate is not trusted"));
+            assertThatThrownBy(() -> client("127.0.0.1", serverPort, shared).post(new byte[0], Map.of(), () -> {}))
+                    .isInstanceOfSatisfying(
+                            SSLException.class, describedAs("its certificate is not trusted; add its issuer"));
             assertThat(client("127.0.0.1", serverPort, context(addressKeys))
-                            .post(new byte[0], Map.of())
+                            .post(new byte[0], Map.of(), () -> {})
                             .statusCode())
                     .isEqualTo(204);
         });
@@ -143,7 +147,7 @@ class WebhookClientTest {
             throw new UnknownHostException(host);
         };
         assertThatThrownBy(() -> new WebhookClient(config("http://hooks.example", true), unknown, null)
-                        .post(new byte[0], Map.of()))
+                        .post(new byte[0], Map.of(), () -> {}))
                 .isInstanceOfSatisfying(IOException.class, describedAs("DNS has no address for it"));
         assertThat(NetworkFailure.describe(new HttpConnectTimeoutException("t0ps3cret")))
                 .isEqualTo("connecting timed out");
@@ -153,7 +157,7 @@ class WebhookClientTest {
     }
 
     private static <T extends IOException> Consumer<T> describedAs(String cause) {
-        return failure -> assertThat(NetworkFailure.describe(failure)).isEqualTo(cause);
+        return failure -> assertThat(NetworkFailure.describe(failure)).startsWith(cause);
     }
 
     @Test
@@ -164,7 +168,7 @@ class WebhookClientTest {
         withTlsServer(
                 keys,
                 server -> assertThat(client("hooks.example", server.getAddress().getPort(), context(keys))
-                                .post(new byte[0], Map.of())
+                                .post(new byte[0], Map.of(), () -> {})
                                 .statusCode())
                         .isEqualTo(204));
     }
@@ -207,8 +211,6 @@ class WebhookClientTest {
         "closes, 2, connection closed",
         "closes late, 1, connection closed",
         "babbles, 1, 'not HTTP, or too many headers'",
-        "200 with length many, 1, 'not HTTP, or too many headers'",
-        "204 with length 4, 1, HTTP 204 must not announce a body",
         "is silent, 1, timed out"
     })
     void doesNotRetrySentRequestAtAnotherAddress(String server, int requests, String cause) throws Exception {
@@ -218,7 +220,7 @@ class WebhookClientTest {
             serving.start();
             WebhookConfig config = new WebhookConfig(
                     Secret.of("http://hooks.example:%d".formatted(socket.getLocalPort())),
-                    server.equals("is silent") ? Duration.ofSeconds(1) : Duration.ofSeconds(20),
+                    server.equals("is silent") ? Duration.ofMillis(200) : Duration.ofSeconds(20),
                     Duration.ofSeconds(20),
                     Duration.ofSeconds(1),
                     true,
@@ -226,13 +228,58 @@ class WebhookClientTest {
             Duration resendWindow = server.equals("closes late") ? Duration.ZERO : Duration.ofHours(1);
             WebhookClient client = new WebhookClient(
                     config, host -> new InetAddress[] {LOOPBACK, LOOPBACK}, null, AddressGuard::isPublic, resendWindow);
-            assertThatThrownBy(() -> client.post(new byte[0], Map.of()))
+            assertThatThrownBy(() -> client.post(new byte[0], Map.of(), () -> {}))
                     .isInstanceOf(WebhookClient.NoResponseException.class)
                     .hasMessage(cause);
             socket.close();
             serving.join();
         }
         assertThat(received).hasValue(requests);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "204 with length 2, 204",
+        "200 with length many, 200",
+        "200 with length 9, 200",
+        "422 with length many, 422"
+    })
+    void theStatusCountsWhateverIsWrongWithTheBody(String server, int status) throws Exception {
+        AtomicInteger received = new AtomicInteger();
+        try (ServerSocket socket = new ServerSocket(0, 5, LOOPBACK)) {
+            Thread serving = new Thread(() -> respondIncorrectly(socket, server, received));
+            serving.start();
+            WebhookClient client = new WebhookClient(
+                    config("http://127.0.0.1:" + socket.getLocalPort(), true), InetAddress::getAllByName, null);
+            Answer answer = client.post(new byte[0], Map.of(), () -> {});
+            assertThat(answer.statusCode()).isEqualTo(status);
+            assertThat(answer.body().await().bytes()).isEmpty();
+            socket.close();
+            serving.join();
+        }
+        assertThat(received).hasValue(1);
+    }
+
+    @Test
+    void anAnswerAfterTheTimeoutStillCounts() throws Exception {
+        CompletableFuture<Integer> whenOverdue = new CompletableFuture<>();
+        HttpServer server = HttpServer.create(new InetSocketAddress(LOOPBACK, 0), 0);
+        server.createContext("/", exchange -> exchange.sendResponseHeaders(whenOverdue.join(), -1));
+        server.start();
+        try {
+            Duration second = Duration.ofSeconds(1);
+            Secret url = Secret.of("http://127.0.0.1:" + server.getAddress().getPort());
+            WebhookClient client = new WebhookClient(
+                    new WebhookConfig(url, second, Duration.ofSeconds(20), second, true, Map.of()),
+                    InetAddress::getAllByName,
+                    null);
+            assertThat(client.post(new byte[0], Map.of(), () -> whenOverdue.complete(204))
+                            .statusCode())
+                    .isEqualTo(204);
+        } finally {
+            whenOverdue.complete(500);
+            server.stop(0);
+        }
     }
 
     /** Responds incorrectly to every request until the server socket is closed. */

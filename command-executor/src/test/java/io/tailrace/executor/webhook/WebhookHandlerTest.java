@@ -16,6 +16,7 @@ import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.config.WebhookSettings;
 import io.tailrace.executor.endpoint.Endpoints;
 import io.tailrace.executor.handler.Result;
+import io.tailrace.executor.run.RequestFailed;
 import io.tailrace.testkit.MutableClock;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -32,6 +33,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
@@ -45,6 +47,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests a webhook from its configuration to a local receiver, without an executor. */
@@ -159,12 +162,74 @@ class WebhookHandlerTest {
         assertThat(hook.call(row)).isEqualTo(Result.rejected("127.0.0.1 returned HTTP 422: no address"));
 
         answer = exchange -> send(
-                exchange, 401, OLD + " gives " + exchange.getRequestHeaders().getFirst("webhook-signature"));
+                exchange, 409, OLD + " gives " + exchange.getRequestHeaders().getFirst("webhook-signature"));
         assertThat(hook.call(row))
-                .isEqualTo(Result.failure("127.0.0.1 returned HTTP 401: whsec_[redacted] gives v1,[redacted]"));
+                .isEqualTo(Result.failure("127.0.0.1 returned HTTP 409: whsec_[redacted] gives v1,[redacted]"));
 
         answerWith(503, "Zoë must wait");
         assertThat(hook.call(row).toString()).contains("HTTP 503").doesNotContain("Zoë");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"202, 30, PT30S", "200, 2.5, PT2.5S", "204, 0, PT1S", "202, 99999999999999999999, P7D"})
+    void anAcceptedRequestCanAskForASnooze(int status, String seconds, Duration wait) throws Exception {
+        answerWithHeader(status, "Tailrace-Snooze", seconds);
+        assertThat(hook(Map.of()).call(row))
+                .isEqualTo(Result.snooze(clock.instant().plus(wait)));
+    }
+
+    @Test
+    void onlyAValidSnoozeHeaderSnoozes() throws Exception {
+        WebhookHandler hook = hook(Map.of());
+        answerWithHeader(202, "Retry-After", "30");
+        assertThat(hook.call(row)).isEqualTo(Result.success());
+
+        answerWithHeader(202, "Tailrace-Snooze", "30s");
+        assertThat(hook.call(row))
+                .isEqualTo(Result.failure(
+                        "127.0.0.1 returned HTTP 202 with an invalid Tailrace-Snooze; give it a number of seconds"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {301, 302, 307, 308, 400, 401, 403, 404, 405, 407, 421})
+    void whatMayBeTheFaultOfTheAddressWaitsUntilAnotherRowIsAccepted(int status) throws Exception {
+        WebhookHandler hook = hook(Map.of());
+        String page = "\n<!doctype html><html><h1>No</h1></html>";
+        answerWith(status, page);
+        for (int i = 0; i < 2; i++) {
+            assertThat(hook.call(row))
+                    .isInstanceOfSatisfying(
+                            Result.Unavailable.class,
+                            wait -> assertThat(wait.dependency()).contains("HTTP " + status, "executor.webhooks.a"));
+        }
+
+        TestRow other = new TestRow();
+        other.id = new UUID(0, 2);
+        answerWith(204, "");
+        hook.call(other);
+        answerWith(status, page);
+        assertThat(hook.call(row))
+                .isInstanceOfSatisfying(
+                        Result.Failure.class,
+                        failure -> assertThat(failure.retryable()).isTrue());
+    }
+
+    @Test
+    void aFailureCanAskForALongerWait() {
+        answerWithHeader(500, "Retry-After", "120");
+        assertThatThrownBy(() -> hook(Map.of()).call(row)).isInstanceOfSatisfying(RequestFailed.class, failed -> {
+            assertThat(failed.leastWait()).hasSeconds(120);
+            assertThat(failed.isTimeout()).isFalse();
+        });
+    }
+
+    @Test
+    void aRowWithoutPayloadIsSentAsAnEmptyObject() throws Exception {
+        row.payload = Optional.empty();
+        hook(Map.of()).call(row);
+
+        assertThat(requests.get(0).body()).isEqualTo("{}");
+        assertThat(requests.get(0).headers().firstValue("Content-Type")).contains("application/json");
     }
 
     @ParameterizedTest
@@ -272,8 +337,10 @@ class WebhookHandlerTest {
     @Test
     void theOriginDoesNotOpenTheWayToAPrivateAddress() throws Exception {
         assertThat(hook(Map.of("allow-private", "false", "send-origin", "true")).call(row))
-                .isEqualTo(Result.rejected("127.0.0.1 resolves to 127.0.0.1, which is not public; to allow it, set"
-                        + " executor.webhooks.a.allow-private: true"));
+                .isEqualTo(Result.unavailable(
+                        "127.0.0.1 (its address 127.0.0.1 is not public; to allow it, set"
+                                + " executor.webhooks.a.allow-private: true)",
+                        Duration.ofSeconds(10)));
         assertThat(requests).isEmpty();
     }
 
@@ -294,6 +361,13 @@ class WebhookHandlerTest {
         } catch (IOException closed) {
             // That is what the caller waits for.
         }
+    }
+
+    private void answerWithHeader(int status, String name, String value) {
+        answer = exchange -> {
+            exchange.getResponseHeaders().set(name, value);
+            exchange.sendResponseHeaders(status, -1);
+        };
     }
 
     private void answerWith(int status, String body) {

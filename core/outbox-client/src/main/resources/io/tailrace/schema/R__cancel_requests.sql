@@ -1,7 +1,7 @@
 -- Cancellations that arrive while a command runs. The run is not interrupted, and completes the command if it succeeds.
 -- Otherwise the first of these cancels the command:
 --   the worker, where it would record a failed attempt or mark the command as dead
---   claim_command, where it would run the command again
+--   claim_command, where it would run the command again, unless its endpoint is still working
 --   schedule_command, where it would tell a caller that the command will run
 --   wake_held, which executors call each second
 -- An executor's plain claims of a command that has never waited do not look for a request, because every command would pay for that.

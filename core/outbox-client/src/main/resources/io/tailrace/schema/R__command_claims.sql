@@ -5,7 +5,8 @@
 --   stamp  an update that records a result and raises the revision. It returns no row if the claim is lost.
 --          The new revision exceeds the record's too, because a restored row can be behind its lane.
 -- A claim_token that equals the row's id is a reservation: a request may still run whose executor has stopped. It counts as a
--- lease, but its end uses no attempt.
+-- lease, but its end uses no attempt. Without claimed_until, the webhook's endpoint has answered that it is still working. Such a
+-- command runs when it is due, and a cancellation waits for that run, so that the key is not freed while the endpoint works.
 -- The functions need READ COMMITTED: a statement after a lock must see the previous holder's commit.
 -- For the same reason the claims are VOLATILE, which gives each statement a new snapshot.
 -- They use SKIP LOCKED instead of NOWAIT, because catching an error costs a subtransaction.
@@ -102,6 +103,7 @@ CREATE OR REPLACE FUNCTION ${schema}.claim_command(
 DECLARE
     c ${command}%ROWTYPE;
     lim text := p_limit_ms::text;
+    is_working boolean := false;
     -- An assignment costs less than PERFORM, which runs a query.
     ignored text;
 BEGIN
@@ -183,10 +185,11 @@ BEGIN
         -- Waiting and leased commands have a place, so one lookup rules out both cases below.
         verdict := 'RUN';
     ELSE
-        IF c.claim_token = c.id THEN
+        met := ${schema}.waiting_before(c.ordering_key, coalesce(c.place, p_place), c.id);
+        is_working := c.claim_token IS NOT NULL AND c.claimed_until IS NULL AND met IS NULL;
+        IF c.claim_token = c.id AND NOT is_working THEN
             UPDATE ${command} t SET claim_token = NULL, claimed_until = NULL WHERE t.id = p_id;
         END IF;
-        met := ${schema}.waiting_before(c.ordering_key, coalesce(c.place, p_place), c.id);
         verdict := CASE WHEN met IS NULL THEN 'RUN' ELSE 'BEHIND' END;
         -- A requeued command waits for a later one of its key that an external handler is already running.
         IF met IS NULL AND c.ordering_key IS NOT NULL AND EXISTS (
@@ -202,7 +205,7 @@ BEGIN
             RETURN;
         END IF;
     END IF;
-    IF verdict = 'RUN' AND ${schema}.cancel_claimed(p_id, claim_xid, 0, NULL) THEN
+    IF verdict = 'RUN' AND NOT is_working AND ${schema}.cancel_claimed(p_id, claim_xid, 0, NULL) THEN
         verdict := 'SETTLED';
         row_status := 'CANCELLED';
         RETURN;

@@ -58,6 +58,9 @@ BEGIN
         RETURN taken.outcome;
     ELSIF command.status <> 'PENDING' THEN
         RETURN 'NOT_PENDING';
+    ELSIF command.claim_token = command.id AND command.claimed_until IS NULL THEN
+        -- Its endpoint is still working.
+        RETURN 'RUNNING';
     END IF;
     UPDATE ${command} c SET status = 'CANCELLED', completed_at = clock_timestamp(), not_before = NULL, hold = NULL
         WHERE c.id = cancel_command.id RETURNING c.* INTO command;

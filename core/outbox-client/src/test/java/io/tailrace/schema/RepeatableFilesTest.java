@@ -24,7 +24,7 @@ class RepeatableFilesTest {
             "3234c25e6291",
             "706848ff30a1",
             "ebda943db86a",
-            "4dd68b720f69");
+            "cca3efc28b23");
 
     @Test
     void changedFileRequiresNewRevision() {

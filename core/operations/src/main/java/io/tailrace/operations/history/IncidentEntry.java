@@ -84,6 +84,8 @@ public record IncidentEntry(Reporter reporter, Incident incident, boolean ongoin
         return " began to fail: "
                 + switch (errorClass) {
                     case "Failure" -> "its handler reported an error";
+                    case "Timeout" -> "it timed out";
+                    case "NoAnswer" -> "its endpoint gave no valid answer";
                     case "Unavailable" -> "a dependency was unavailable";
                     default -> errorClass;
                 };

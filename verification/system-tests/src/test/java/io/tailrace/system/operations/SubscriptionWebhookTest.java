@@ -188,7 +188,7 @@ class SubscriptionWebhookTest {
     void plannedStopKeepsTheKeyUntilTheRequestsDeadlineAndUsesNoAttempt() throws SQLException {
         hold(1);
         pipeline.parts.stop(PipelineStage.EXECUTOR);
-        long keptRows = count("claim_token IS NULL AND claimed_until BETWEEN now() + '5 min' AND now() + '11 min'");
+        long keptRows = count("claim_token IS NULL AND claimed_until BETWEEN now() + '5 min' AND now() + '12 min'");
         pipeline.parts.start(PipelineStage.EXECUTOR);
         assertThat(keptRows).isEqualTo(1);
         assertThat(REQUESTS).hasSize(1);

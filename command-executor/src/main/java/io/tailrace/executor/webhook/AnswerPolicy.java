@@ -1,0 +1,263 @@
+package io.tailrace.executor.webhook;
+
+import io.tailrace.contract.SafeText;
+import io.tailrace.contract.StopSignal;
+import io.tailrace.contract.config.WebhookSettings;
+import io.tailrace.executor.endpoint.Endpoint;
+import io.tailrace.executor.endpoint.Endpoint.Outcome;
+import io.tailrace.executor.handler.Result;
+import io.tailrace.executor.run.RequestAbandoned;
+import io.tailrace.executor.run.RequestFailed;
+import io.tailrace.executor.run.WebhookContext;
+import java.io.IOException;
+import java.net.http.HttpTimeoutException;
+import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.regex.Pattern;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Decides what the answer to a webhook's request, or its absence, means for the row and for the endpoint. While the
+ * request may still run, it blocks the worker, which so keeps the row's lease and its key. Thread-safe.
+ *
+ * <p>The texts of a failure are a stored format: the groups of dead letters and the history find the status in them. That
+ * of an outage has no excerpt, because it is also logged and becomes the note of a circuit breaker's pause.
+ */
+final class AnswerPolicy {
+
+    private static final Logger LOG = LoggerFactory.getLogger(WebhookHandler.class);
+
+    /** Not {@code Retry-After}, which some endpoints send with a 202 that is meant to complete the row. */
+    static final String SNOOZE_HEADER = "Tailrace-Snooze";
+
+    private static final Pattern SECONDS = Pattern.compile("[0-9]+(\\.[0-9]+)?");
+
+    private static final Duration WARNING_INTERVAL = Duration.ofHours(1);
+
+    private final WebhookSettings settings;
+    private final String host;
+    private final Clock clock;
+    private final Function<Answer, List<String>> secrets;
+    private final WebhookFailureTracker failures;
+
+    /** When each of a few fixed pieces of advice was last logged. */
+    private final Map<String, Instant> warned = new HashMap<>();
+
+    /** @param secrets what an excerpt of the answer must not show, apart from the row's secrets */
+    AnswerPolicy(WebhookSettings settings, Endpoint endpoint, Clock clock, Function<Answer, List<String>> secrets) {
+        this.settings = settings;
+        this.host = Objects.requireNonNull(settings.http().uri().getHost());
+        this.clock = clock;
+        this.secrets = secrets;
+        this.failures = new WebhookFailureTracker(endpoint::accepted);
+    }
+
+    Result onAnswer(WebhookContext row, Endpoint.Request request, Answer answer)
+            throws RequestFailed, RequestAbandoned {
+        if (HttpStatusKind.mayStillRun(answer)) {
+            request.end(Outcome.TIMED_OUT);
+            return onLateAnswer(row, answer);
+        }
+        int status = answer.statusCode();
+        HttpStatusKind kind =
+                status == 400 && AnswerExcerpt.isHtmlPage(answer.body().await())
+                        ? HttpStatusKind.MISDIRECTED
+                        : HttpStatusKind.of(status, settings.serverErrors());
+        request.end(outcomeOf(kind, status));
+        return switch (kind) {
+            case ACCEPTED -> onAccepted(row, answer);
+            case BUSY, SERVER_ERROR, GATEWAY_TIMEOUT ->
+                usesAttempt(row, kind) ? failure(row, answer) : unavailable(answer, "HTTP " + status);
+            case MISDIRECTED -> usesAttempt(row, kind) ? failure(row, answer) : onMisdirected(row, answer);
+            case RETRIABLE -> failure(row, answer);
+            case REJECTED -> Result.rejected(describe(row, answer));
+        };
+    }
+
+    private static Outcome outcomeOf(HttpStatusKind kind, int status) {
+        return switch (kind) {
+            case ACCEPTED -> Outcome.ACCEPTED;
+            case BUSY -> Outcome.BUSY;
+            case SERVER_ERROR -> status == 500 ? Outcome.ANSWERED : Outcome.UNREACHABLE;
+            case GATEWAY_TIMEOUT -> Outcome.TIMED_OUT;
+            // The server is up, and may serve other webhooks.
+            case MISDIRECTED, RETRIABLE, REJECTED -> Outcome.ANSWERED;
+        };
+    }
+
+    /** Honours the header with any 2xx, because completing a job that is still working would lose its failure. */
+    private Result onAccepted(WebhookContext row, Answer answer) {
+        answer.body().discard();
+        failures.accepted(row.id());
+        Optional<String> seconds = answer.header(SNOOZE_HEADER);
+        if (seconds.isEmpty()) {
+            return Result.success();
+        }
+        if (!SECONDS.matcher(seconds.get()).matches()) {
+            return Result.failure("%s returned HTTP %d with an invalid %s; give it a number of seconds"
+                    .formatted(host, answer.statusCode(), SNOOZE_HEADER));
+        }
+        double millis = Math.min(Double.parseDouble(seconds.get()) * 1000, (double) Result.LONGEST_SNOOZE.toMillis());
+        return Result.snooze(clock.instant().plusMillis(Math.max((long) millis, RetryAfter.MIN_DELAY.toMillis())));
+    }
+
+    private Result onMisdirected(WebhookContext row, Answer answer) {
+        int status = answer.statusCode();
+        String advice = switch (status) {
+            case 400 -> "the server may not allow the host, or may expect https; check %s.url";
+            case 401, 403, 407 -> "check the secret and the headers of %s";
+            case 404, 405, 421 -> "check %s.url";
+            default -> "redirects are not followed, so set %s.url to the final address";
+        };
+        String cause = "HTTP %d; %s".formatted(status, advice.formatted(settings.section()));
+        warnOfAddress(row, cause);
+        return unavailable(answer, cause);
+    }
+
+    Result onNonPublicAddress(WebhookContext row, Endpoint.Request request, String address) {
+        request.end(Outcome.UNREACHABLE);
+        String advice = "is not public; to allow it, set %s.allow-private: true".formatted(settings.section());
+        warnOfAddress(row, "its address " + advice);
+        return unavailable("its address %s %s".formatted(address, advice));
+    }
+
+    Result onNoConnection(Endpoint.Request request, IOException failure) {
+        request.end(Outcome.UNREACHABLE);
+        return unavailable(NetworkFailure.describe(failure));
+    }
+
+    Result onNoResponse(WebhookContext row, Endpoint.Request request, WebhookClient.NoResponseException sent)
+            throws RequestFailed, RequestAbandoned {
+        String problem = "the request to %s was sent but got no valid response (%s)".formatted(host, sent.getMessage());
+        boolean mayStillRun = sent.getCause() instanceof HttpTimeoutException
+                || (sent.time().isLate() && !NetworkFailure.isInvalidAnswer(sent));
+        if (!mayStillRun) {
+            return Result.failure(problem);
+        }
+        request.end(Outcome.TIMED_OUT);
+        if (!sent.time().limit().isExpired()) {
+            warnOfLostRequest(row, "closed the connection", sent.time());
+        }
+        awaitLimit(sent.time(), true);
+        throw RequestFailed.timeout(problem + "; its outcome is unknown");
+    }
+
+    void onOverdue(WebhookContext row, Endpoint.Request request) {
+        request.end(Outcome.TIMED_OUT);
+        if (shouldWarn("overdue")) {
+            LOG.warn(
+                    "A request to {} has outlasted its timeout, and fails if it takes {} s in all. If its job is"
+                            + " healthy, raise {}.timeout: rowId={} name={}",
+                    host,
+                    RequestTime.limitOf(settings.http().timeout()).toSeconds(),
+                    settings.section(),
+                    row.id(),
+                    SafeText.of(row.name()));
+        }
+    }
+
+    private Result onLateAnswer(WebhookContext row, Answer answer) throws RequestFailed, RequestAbandoned {
+        int status = answer.statusCode();
+        answer.body().discard();
+        warnOfLostRequest(row, "returned HTTP " + status, answer.time());
+        boolean usesAttempt = usesAttempt(row, HttpStatusKind.ofLate(status));
+        awaitLimit(answer.time(), usesAttempt);
+        if (!usesAttempt) {
+            return unavailable("HTTP " + status);
+        }
+        throw RequestFailed.timeout("%s returned HTTP %d after %d s; the request's outcome is unknown"
+                .formatted(host, status, answer.time().taken().toSeconds()));
+    }
+
+    private static void awaitLimit(RequestTime time, boolean usesAttempt) throws RequestAbandoned {
+        try {
+            new StopSignal().isStoppedWithin(time.limit().remaining());
+        } catch (InterruptedException e) {
+            throw new RequestAbandoned(time.limit(), usesAttempt);
+        }
+    }
+
+    private boolean usesAttempt(WebhookContext row, HttpStatusKind kind) {
+        return failures.usesAttempt(row.id(), kind, clock.instant());
+    }
+
+    private Result failure(WebhookContext row, Answer answer) throws RequestFailed {
+        String error = describe(row, answer);
+        Duration leastWait = RetryAfter.of(answer.header(RetryAfter.HEADER), clock.instant(), Duration.ZERO);
+        if (!leastWait.isZero()) {
+            throw RequestFailed.retryAfter(error, leastWait);
+        }
+        return Result.failure(error);
+    }
+
+    private Result unavailable(Answer answer, String cause) {
+        answer.body().discard();
+        Duration fallback = settings.http().retryAfter();
+        return unavailable(cause, RetryAfter.of(answer.header(RetryAfter.HEADER), clock.instant(), fallback));
+    }
+
+    private Result unavailable(String cause) {
+        return unavailable(cause, settings.http().retryAfter());
+    }
+
+    private Result unavailable(String cause, Duration wait) {
+        return Result.unavailable("%s (%s)".formatted(host, cause), wait);
+    }
+
+    private String describe(WebhookContext row, Answer answer) {
+        String head = "%s returned HTTP %d".formatted(host, answer.statusCode());
+        if (answer.statusCode() / 100 == 3) {
+            // The body of a redirect only repeats its target, which may hold a token.
+            answer.body().discard();
+            return head + "; redirects are not followed";
+        }
+        String type = answer.header("Content-Type").orElse("");
+        String excerpt = AnswerExcerpt.of(answer.body().await(), type, row.mask(), secrets.apply(answer));
+        return excerpt.isEmpty() ? head : head + ": " + excerpt;
+    }
+
+    private void warnOfAddress(WebhookContext row, String cause) {
+        if (shouldWarn(cause)) {
+            LOG.warn(
+                    "Rows wait for {}, without using an attempt ({}): rowId={} name={}",
+                    host,
+                    cause,
+                    row.id(),
+                    SafeText.of(row.name()));
+        }
+    }
+
+    private void warnOfLostRequest(WebhookContext row, String what, RequestTime time) {
+        if (shouldWarn(what)) {
+            LOG.warn(
+                    "{} {} after {} s. The job may still run, so its key waits another {} s. If the job is healthy,"
+                            + " raise the timeouts of the endpoint's server and proxy and {}.timeout, or answer 202 with"
+                            + " {}: rowId={} name={}",
+                    host,
+                    what,
+                    time.taken().toSeconds(),
+                    time.limit().remaining().toSeconds(),
+                    settings.section(),
+                    SNOOZE_HEADER,
+                    row.id(),
+                    SafeText.of(row.name()));
+        }
+    }
+
+    private synchronized boolean shouldWarn(String topic) {
+        Instant now = clock.instant();
+        if (now.isBefore(warned.getOrDefault(topic, Instant.MIN).plus(WARNING_INTERVAL))) {
+            return false;
+        }
+        warned.put(topic, now);
+        return true;
+    }
+}

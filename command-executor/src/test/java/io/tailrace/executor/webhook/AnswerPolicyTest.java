@@ -1,0 +1,133 @@
+package io.tailrace.executor.webhook;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
+import io.tailrace.contract.Deadline;
+import io.tailrace.contract.config.WebhookConfig;
+import io.tailrace.contract.config.WebhookSettings;
+import io.tailrace.executor.endpoint.Endpoint;
+import io.tailrace.executor.endpoint.Endpoints;
+import io.tailrace.executor.handler.Result;
+import io.tailrace.executor.run.RequestAbandoned;
+import io.tailrace.executor.run.RequestFailed;
+import io.tailrace.testkit.MutableClock;
+import java.io.IOException;
+import java.net.http.HttpHeaders;
+import java.net.http.HttpRequest;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.Semaphore;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.slf4j.LoggerFactory;
+
+/** Tests the answers that come late, without waiting for them. It sends nothing. */
+@Timeout(60)
+class AnswerPolicyTest {
+
+    private static final Duration MINUTE = Duration.ofMinutes(1);
+
+    private final WebhookConfig config = new WebhookConfig("http://shop.invalid/hooks");
+    private final MutableClock clock = MutableClock.at(Instant.EPOCH);
+    private final Endpoint endpoint = new Endpoints().of(config.uri());
+    private final TestRow row = new TestRow();
+    private final AnswerPolicy policy = new AnswerPolicy(
+            new WebhookSettings(
+                    "executor.webhooks.a", config, Optional.empty(), false, WebhookSettings.ServerErrors.FAIL),
+            endpoint,
+            clock,
+            answer -> List.of());
+
+    /** Before the first request is built, for the other tests of this JVM. */
+    @BeforeAll
+    static void configureHttpClient() {
+        WebhookClient.configureHttpClient();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {408, 499, 502, 504, 520, 524})
+    void aLateAnswerOfAProxyIsATimeout(int status) {
+        assertThatThrownBy(() -> answerLate(status, Map.of(), Duration.ZERO))
+                .isInstanceOfSatisfying(
+                        RequestFailed.class,
+                        failed -> assertThat(failed.isTimeout()).isTrue())
+                .hasMessage("shop.invalid returned HTTP %d after 60 s; the request's outcome is unknown", status);
+    }
+
+    /** Only a wait notices the interrupt. */
+    @ParameterizedTest
+    @CsvSource({"502, true", "504, true", "503, false"})
+    void aLateAnswerKeepsItsWorkerUntilTheLimit(int status, boolean usesAttempt) {
+        Thread.currentThread().interrupt();
+
+        assertThatThrownBy(() -> answerLate(status, Map.of(), Duration.ofHours(1)))
+                .isInstanceOfSatisfying(
+                        RequestAbandoned.class,
+                        stop -> assertThat(stop.usesAttempt()).isEqualTo(usesAttempt));
+    }
+
+    @Test
+    void aConnectionThatClosesLateKeepsItsWorkerToo() {
+        var closed = new WebhookClient.NoResponseException(
+                new IOException(), new RequestTime(MINUTE, Deadline.after(Duration.ofHours(1))));
+        Thread.currentThread().interrupt();
+
+        assertThatThrownBy(() -> policy.onNoResponse(row, endpoint.begin(row.name()), closed))
+                .isInstanceOf(RequestAbandoned.class);
+    }
+
+    @Test
+    void aLateAnswerThatSaysNothingRunsHoldsNothing() throws Exception {
+        Duration hour = Duration.ofHours(1);
+        assertThat(answerLate(522, Map.of(), hour)).isInstanceOf(Result.Unavailable.class);
+        assertThat(answerLate(503, Map.of("Retry-After", List.of("3")), hour)).isInstanceOf(Result.Unavailable.class);
+        assertThat(answerLate(500, Map.of(), hour)).isInstanceOf(Result.Failure.class);
+    }
+
+    @Test
+    void anOutageBehindASlowProxyCostsEachRowOneAttemptAndIsLoggedOnce() throws Exception {
+        ListAppender<ILoggingEvent> lines = new ListAppender<>();
+        lines.start();
+        Logger logger = (Logger) LoggerFactory.getLogger(WebhookHandler.class);
+        logger.addAppender(lines);
+        try {
+            for (int i = 0; i < 5; i++) {
+                row.id = new UUID(0, i);
+                assertThatThrownBy(() -> answerLate(504, Map.of(), Duration.ZERO))
+                        .isInstanceOf(RequestFailed.class);
+            }
+            assertThat(answerLate(504, Map.of(), Duration.ZERO)).isInstanceOf(Result.Unavailable.class);
+        } finally {
+            logger.detachAppender(lines);
+        }
+        assertThat(lines.list)
+                .map(ILoggingEvent::getFormattedMessage)
+                .filteredOn(line -> line.startsWith("shop.invalid"))
+                .singleElement()
+                .asString()
+                .contains("HTTP 504 after 60 s", "executor.webhooks.a.timeout", "Tailrace-Snooze");
+    }
+
+    private Result answerLate(int status, Map<String, List<String>> headers, Duration untilLimit) throws Exception {
+        AnswerBody body = new AnswerBody(Duration.ZERO, new Semaphore(1));
+        Answer answer = new Answer(
+                status,
+                HttpHeaders.of(headers, (name, value) -> true),
+                body,
+                HttpRequest.newBuilder(config.uri()).build(),
+                new RequestTime(MINUTE, Deadline.after(untilLimit)));
+        return policy.onAnswer(row, endpoint.begin(row.name()), answer);
+    }
+}
