@@ -22,9 +22,12 @@ public record RowName(String text, List<String> segments, OptionalInt suffixVers
     /** The maximum length in characters. */
     public static final int MAX_LENGTH = 200;
 
-    /** First segments that could be confused with Tailrace's internal topics. */
+    /** First segments of events whose default topic could be confused with Tailrace's internal topics. */
     public static final Set<String> RESERVED_FIRST_SEGMENTS =
             Set.of("dlq", "retry", "redelivery", "raw", "audit", "tailrace");
+
+    /** A command's name selects no topic, so only Tailrace's own names are reserved. */
+    private static final Set<String> RESERVED_FOR_COMMANDS = Set.of("tailrace");
 
     private static final Pattern SEGMENT = Pattern.compile("[A-Za-z][A-Za-z0-9_-]*");
 
@@ -43,12 +46,12 @@ public record RowName(String text, List<String> segments, OptionalInt suffixVers
 
     /** Parses an event name, which needs at least two segments before any version suffix. */
     public static Verdict event(String text) {
-        return parseOnce(text, EVENTS, name -> parse(name, 2));
+        return parseOnce(text, EVENTS, name -> parse(name, 2, RESERVED_FIRST_SEGMENTS));
     }
 
-    /** Parses a command name, which may have a single segment. */
+    /** Parses a command name, which may have a single segment, and may begin with any but {@code tailrace}. */
     public static Verdict command(String text) {
-        return parseOnce(text, COMMANDS, name -> parse(name, 1));
+        return parseOnce(text, COMMANDS, name -> parse(name, 1, RESERVED_FOR_COMMANDS));
     }
 
     /** Returns the name without its version suffix. */
@@ -81,7 +84,7 @@ public record RowName(String text, List<String> segments, OptionalInt suffixVers
         return text.length() > MAX_LENGTH ? parser.apply(text) : cache.get(text, parser);
     }
 
-    private static Verdict parse(String text, int minSegments) {
+    private static Verdict parse(String text, int minSegments, Set<String> reserved) {
         if (text.isEmpty()) {
             return new Invalid("the name is empty");
         }
@@ -101,7 +104,7 @@ public record RowName(String text, List<String> segments, OptionalInt suffixVers
         if (nameSegments.size() < minSegments) {
             return new Invalid("an event name needs at least two segments, such as 'sales.order-placed'");
         }
-        if (RESERVED_FIRST_SEGMENTS.contains(nameSegments.get(0))) {
+        if (reserved.contains(nameSegments.get(0))) {
             return new Invalid("first segment '%s' is reserved".formatted(nameSegments.get(0)));
         }
         return new Valid(new RowName(text, nameSegments, suffix));

@@ -50,12 +50,13 @@ public record RoutePattern(String text) {
                     "a name with this prefix would have more than %d characters".formatted(RowName.MAX_LENGTH));
         }
         // A prefix may have one segment, as a command name may.
-        return RowName.command(prefix)
-                .match(
-                        name -> name.suffixVersion().isPresent()
-                                ? Optional.of("the version must be the last segment, so this pattern matches no event")
-                                : Optional.empty(),
-                        RoutePattern::neverMatches);
+        if (RowName.command(prefix)
+                .name()
+                .filter(name -> name.suffixVersion().isPresent())
+                .isPresent()) {
+            return Optional.of("the version must be the last segment, so this pattern matches no event");
+        }
+        return RowName.event(prefix + ".a").match(name -> Optional.empty(), RoutePattern::neverMatches);
     }
 
     /** Returns the name if this is a valid pattern without a wildcard. */

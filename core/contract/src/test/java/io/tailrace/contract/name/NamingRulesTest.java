@@ -3,6 +3,7 @@ package io.tailrace.contract.name;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.tailrace.contract.route.RoutePattern;
 import java.util.List;
 import java.util.OptionalInt;
 import org.junit.jupiter.api.Test;
@@ -60,6 +61,14 @@ class NamingRulesTest {
         String text = "a." + "b".repeat(RowName.MAX_LENGTH);
 
         assertThat(RowName.event(text)).isNotSameAs(RowName.event(text));
+    }
+
+    @Test
+    void reservesFirstSegmentsOnlyWhereTheySelectATopic() {
+        assertThat(RowName.command("audit.write").name()).isPresent();
+        assertThat(RowName.command("retry").name()).isPresent();
+        assertThat(RowName.command("tailrace.write").name()).isEmpty();
+        assertThat(new RoutePattern("audit.*").validate().orElseThrow()).contains("'audit' is reserved");
     }
 
     @Test

@@ -110,10 +110,10 @@ final class EventConverter {
 
     /** Returns the target, with the type's name inserted if the target has one segment before its version. */
     static String name(String target, Class<?> type) {
-        // The rules for command names are the same, but allow a single segment.
+        // The rules for command names allow a single segment.
         RowName parsed = requireValid(RowName.command(target), target, type);
         if (parsed.segments().size() > 1) {
-            return target;
+            return requireValid(RowName.event(target), target, type).text();
         }
         String version = target.substring(parsed.context().length());
         String name = parsed.context() + "." + kebabCase(type) + version;

@@ -53,7 +53,13 @@ class EventConverterTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"audit,reserved", "tax.2026,begin with a letter", "tax.Events$Changed,hold only", "'',empty"})
+    @CsvSource({
+        "audit,reserved",
+        "audit.written,reserved",
+        "tax.2026,begin with a letter",
+        "tax.Events$Changed,hold only",
+        "'',empty"
+    })
     void refusesInvalidTargetWithCauseAndFix(String target, String cause) {
         assertThatThrownBy(() -> EventConverter.name(target, VATRateChanged.class))
                 .hasMessageContainingAll(target, "VATRateChanged", cause, "@Externalized");
