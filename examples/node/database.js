@@ -37,7 +37,7 @@ export function once (name, id, work) {
     if (state === 'DONE') return false
     if (state !== 'RUN') throw new Unavailable(`the inbox says ${state}`)
     await work(db)
-    await db.query('SELECT tailrace.complete_delivery($1, $2)', [name, id])
+    await db.query('SELECT 1 FROM tailrace.complete_delivery($1, $2)', [name, id])
     return true
   })
 }

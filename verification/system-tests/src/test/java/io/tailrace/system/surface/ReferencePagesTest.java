@@ -6,6 +6,7 @@ import io.tailrace.contract.config.ConfigReference;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.name.Namespace;
 import io.tailrace.contract.name.TableNames;
+import io.tailrace.postgres.Sql;
 import io.tailrace.schema.Ownership;
 import io.tailrace.schema.Schema;
 import io.tailrace.schema.Scope;
@@ -58,6 +59,9 @@ class ReferencePagesTest {
             GROUP BY specific_name ORDER BY count(*) FILTER (WHERE parameter_mode = 'IN') DESC
             """;
 
+    private static final String RETURNING_VOID =
+            "SELECT proname FROM pg_proc WHERE pronamespace = 'tailrace'::regnamespace AND prorettype = 'void'::regtype";
+
     /** The page leaves out repeated rows, and types that a range already shows. */
     @Test
     void configuration() throws Exception {
@@ -104,6 +108,9 @@ class ReferencePagesTest {
                     rows.add(List.of("`" + function + "`", found.getString(1), page.description(function)));
                 }
             }
+            assertThat(Sql.list(connection, RETURNING_VOID, row -> row.getString(1)))
+                    .as("some drivers cannot read void, so return a result")
+                    .doesNotContainAnyElementsOf(PUBLIC_FUNCTIONS);
         }
         page.assertTable("Functions", List.of("function", "parameters", "effect"), rows);
     }
