@@ -280,6 +280,15 @@ class TailraceTest {
     }
 
     @Test
+    void scriptOfTheTablesNeedsNoConfiguration() {
+        CliResult result = CliRunner.tailrace("db", "script", "--only", "tables");
+        assertThat(result.out()).contains("CREATE TABLE").doesNotContain("CREATE PUBLICATION", "COMMIT;");
+        assertThat(CliRunner.tailrace("db", "script", "--only", "tables", "--partition-outbox")
+                        .err())
+                .contains("needs the publication");
+    }
+
+    @Test
     void listOptionsIgnoreExtraSpacesAndCommas() {
         assertThat(ConfigOption.splitList(" a, b ,,\tc\t, a,")).containsExactly("a", "b", "c");
         assertThat(ConfigOption.splitList(" , ")).isEmpty();

@@ -178,6 +178,11 @@ public record PreflightCheck(
                             + RecoveryAdvice.forGap(slotLsn, facts.flushLsn())
                             + RecoveryAdvice.alternative("restore the positions topic from a backup"));
         }
+        // A migration stores one if the tables had rows before the slot.
+        Optional<String> stored = facts.owner().map(Owner::refusal).filter(text -> !text.isEmpty());
+        if (stored.isPresent()) {
+            return stored;
+        }
         return facts.owner()
                 .flatMap(Owner::slotCreatedLsn)
                 .filter(created -> Lsn.compare(slotLsn, created) > 0)

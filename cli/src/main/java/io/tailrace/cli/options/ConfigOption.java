@@ -69,6 +69,14 @@ public class ConfigOption {
                         .isPresent();
     }
 
+    /** Whether no file is named, and none is found in the default places. */
+    public final boolean isAbsent() {
+        String fromEnvironment = System.getenv(ENVIRONMENT_VARIABLE);
+        return file == null
+                && (fromEnvironment == null || fromEnvironment.isEmpty())
+                && DEFAULT_PATHS.stream().noneMatch(Files::isRegularFile);
+    }
+
     private static Path findDefault() {
         String fromEnvironment = System.getenv(ENVIRONMENT_VARIABLE);
         if (fromEnvironment != null && !fromEnvironment.isEmpty()) {

@@ -12,6 +12,7 @@ import io.tailrace.cli.output.ResultPrinter.OutputRow;
 import io.tailrace.cli.output.UsageError;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.name.TableNames;
 import io.tailrace.engine.EngineOperations;
 import io.tailrace.engine.publish.RawProducer;
 import io.tailrace.postgres.ConnectFailure;
@@ -30,7 +31,9 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -81,8 +84,9 @@ public final class DbVerbs extends Verb.Group {
         @Override
         public Integer call() throws SQLException {
             steps.requireWithin(schema.scope());
-            if (adoptCopy && schema.scope() != Scope.ALL) {
-                throw new UsageError("--adopt-copy is not needed with --only inbox, because an inbox has no owner");
+            schema.validate();
+            if (adoptCopy && !schema.isCaptured()) {
+                throw new UsageError("--adopt-copy is not needed with --only, which gives the database no owner");
             }
             TailraceConfig loadedConfig = adoptCopy
                     ? config.readAndProbe(ServerProbe.POSTGRES, ServerProbe.KAFKA)
@@ -118,14 +122,12 @@ public final class DbVerbs extends Verb.Group {
                         ? new AdoptCopyStep(singleSource, ownership, line -> err.println(prefix + line)).run(connection)
                         : List.of();
                 adopted.forEach(line -> out.println(prefix + line));
-                MigrationReport report = Schema.migrate(
-                        connection,
-                        singleSource.source().tables(),
-                        schema.scope(),
-                        ownership,
-                        schema.grants(),
-                        line -> err.println(prefix + line));
-                if (schema.scope() == Scope.ALL) {
+                TableNames tables = singleSource.source().tables();
+                Consumer<String> progress = line -> err.println(prefix + line);
+                MigrationReport report = schema.hasOnlyTables()
+                        ? Schema.migrateTables(connection, tables, ownership, schema.grants(), progress)
+                        : Schema.migrate(connection, tables, schema.scope(), ownership, schema.grants(), progress);
+                if (schema.isCaptured()) {
                     Schema.presetRecordLimit(connection, singleSource.source().tables(), recordLimit(singleSource));
                 }
                 report.done().forEach(line -> out.println(prefix + line));
@@ -136,8 +138,7 @@ public final class DbVerbs extends Verb.Group {
                     out.println(
                             prefix + "made the outbox a partitioned table, by occurred_at, with a DEFAULT partition");
                 }
-                List<String> stepped =
-                        steps.run(connection, singleSource.source().tables(), line -> err.println(prefix + line));
+                List<String> stepped = steps.run(connection, tables, progress);
                 stepped.forEach(line -> out.println(prefix + line));
                 if (!report.changed() && !partitioned && stepped.isEmpty() && adopted.isEmpty()) {
                     out.println(prefix + "the database is up to date");
@@ -147,7 +148,7 @@ public final class DbVerbs extends Verb.Group {
                     SchemaSteps.notices(connection, singleSource.source().tables())
                             .forEach(note -> err.println("note: " + prefix + note));
                 }
-                started = schema.scope() == Scope.ALL
+                started = schema.isCaptured()
                         && Schema.source(connection, singleSource.source().tables())
                                 .filter(Source::started)
                                 .isPresent();
@@ -165,8 +166,14 @@ public final class DbVerbs extends Verb.Group {
 
     @Command(
             name = "script",
-            description = "Print the SQL that `db migrate` runs on an empty database, for psql. Opens no connections.",
-            footer = {"  tailrace db script --only inbox > inbox.sql"})
+            description = {
+                "Print the SQL that `db migrate` runs on an empty database, for psql. Opens no connections.",
+                "With --only tables, it is one statement for any migration tool, which also upgrades, and needs no configuration."
+            },
+            footer = {
+                "  tailrace db script --only tables > tailrace.sql",
+                "  tailrace db script --only inbox > inbox.sql"
+            })
     static final class ScriptVerb extends Verb {
 
         @Mixin
@@ -177,8 +184,16 @@ public final class DbVerbs extends Verb.Group {
 
         @Override
         public Integer call() {
-            TailraceConfig loadedConfig = config.read();
+            schema.validate();
             PrintWriter out = out();
+            if (schema.hasOnlyTables()) {
+                TableNames tables = config.isAbsent()
+                        ? TableNames.DEFAULT
+                        : config.read().source().tables();
+                out.print(Schema.tablesScript(tables, schema.grants()));
+                return ExitCodes.OK;
+            }
+            TailraceConfig loadedConfig = config.read();
             Ownership ownership =
                     Ownership.of(loadedConfig.namespace(), loadedConfig.source().name());
             out.print(Schema.script(loadedConfig.source().tables(), schema.scope(), ownership, schema.grants()));
@@ -210,9 +225,11 @@ public final class DbVerbs extends Verb.Group {
             List<String> movedTables = List.of();
             try (Connection connection =
                     Sessions.of(loadedConfig.source(), SessionPurpose.SCHEMA).open()) {
-                differences =
-                        Schema.differences(connection, loadedConfig.source().tables(), schema.scope());
-                if (differences.isEmpty() && schema.scope() == Scope.ALL) {
+                differences = schema.hasOnlyTables()
+                        ? Schema.tableDifferences(
+                                connection, loadedConfig.source().tables())
+                        : Schema.differences(connection, loadedConfig.source().tables(), schema.scope());
+                if (differences.isEmpty() && schema.isCaptured()) {
                     Schema.notices(connection, loadedConfig.source().tables())
                             .forEach(notice -> err().println("Notice: " + notice));
                     SchemaSteps.notices(connection, loadedConfig.source().tables())
@@ -220,10 +237,10 @@ public final class DbVerbs extends Verb.Group {
                 }
                 if (differences.isEmpty()) {
                     differences = new GrantCheck(
-                                    connection, loadedConfig.source().tables(), schema.scope())
+                                    connection, loadedConfig.source().tables(), schema.scope(), schema.onlyOption())
                             .missing(schema.grants());
                 }
-                if (schema.scope() == Scope.ALL) {
+                if (schema.isCaptured()) {
                     movedTables = MovedTableCheck.problems(
                             connection, loadedConfig.source().tables());
                     new MovedTableAdmin(connection, loadedConfig.source().tables())
@@ -239,7 +256,7 @@ public final class DbVerbs extends Verb.Group {
                     .with("expected", "as attached")
                     .with("actual", "changed")
                     .with("fix", problem)));
-            if (schema.scope() == Scope.ALL) {
+            if (schema.isCaptured()) {
                 engineRefusals(config, loadedConfig, err())
                         .forEach(refusal -> rows.add(new OutputRow()
                                 .with("where", "engine")
@@ -266,6 +283,7 @@ public final class DbVerbs extends Verb.Group {
     static class SchemaOptions {
 
         enum SchemaPart {
+            TABLES,
             INBOX
         }
 
@@ -273,7 +291,8 @@ public final class DbVerbs extends Verb.Group {
                 names = "--only",
                 paramLabel = "<part>",
                 description =
-                        "With inbox, only the objects that a consumer's own database needs, without publication and slot.")
+                        "Leave out publication and slot. With tables, all tables and functions, as tests need them. "
+                                + "With inbox, only the objects that a consumer's own database needs.")
         private @Nullable SchemaPart only;
 
         @Option(
@@ -296,6 +315,19 @@ public final class DbVerbs extends Verb.Group {
             return only == SchemaPart.INBOX ? Scope.INBOX : Scope.ALL;
         }
 
+        boolean hasOnlyTables() {
+            return only == SchemaPart.TABLES;
+        }
+
+        boolean isCaptured() {
+            return only == null;
+        }
+
+        /** The option as it was given, with a space before it; empty without one. */
+        String onlyOption() {
+            return only == null ? "" : " --only " + only.name().toLowerCase(Locale.ROOT);
+        }
+
         Grants grants() {
             return new Grants(ConfigOption.splitList(roles), ConfigOption.splitList(writers));
         }
@@ -308,6 +340,12 @@ public final class DbVerbs extends Verb.Group {
                 names = "--partition-outbox",
                 description = "Partition the outbox by occurred_at, with a DEFAULT partition.")
         private boolean partitionOutbox;
+
+        void validate() {
+            if (partitionOutbox && hasOnlyTables()) {
+                throw new UsageError("--partition-outbox needs the publication, so run it without --only tables");
+            }
+        }
 
         boolean partitionsOutbox() {
             return partitionOutbox && scope() == Scope.ALL;

@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.Map;
 
 /** Finds the privileges that {@code db migrate} would grant and a role lacks. Inherited privileges count. */
-record GrantCheck(Connection connection, TableNames tables, Scope scope) {
+record GrantCheck(Connection connection, TableNames tables, Scope scope, String onlyOption) {
 
     private static final List<String> INBOX_FUNCTIONS = List.of("lock_key", "begin_delivery", "complete_delivery");
     private static final List<String> TABLE_FUNCTIONS = List.of(
@@ -55,7 +55,7 @@ record GrantCheck(Connection connection, TableNames tables, Scope scope) {
 
     private List<Difference> missing(String role, String option, List<String> inboxFunctions) throws SQLException {
         String where = "role " + role;
-        String fix = "tailrace db migrate %s %s%s".formatted(option, role, scope == Scope.ALL ? "" : " --only inbox");
+        String fix = "tailrace db migrate %s %s%s".formatted(option, role, onlyOption);
         if (!Sql.isTrue(connection, ROLE_EXISTS, role)) {
             return List.of(new Difference(where, "role", "present", Difference.ABSENT, "create it, then run " + fix));
         }

@@ -147,7 +147,7 @@ public final class CopyAdoption {
      */
     public List<String> run(Ownership former, Consumer<String> progress) throws SQLException {
         refuseTakenSlot();
-        MigrationPrerequisites.require(connection, tables, Scope.ALL, ownership.slot());
+        MigrationPrerequisites.require(connection, tables, Scope.ALL, ownership);
         List<String> changes = new ArrayList<>(
                 new Migrator(connection, tables, Scope.ALL, former, MigrationLock.MAX_ATTEMPTS, progress)
                         .update(List.of(), false)

@@ -67,7 +67,13 @@ record ExistingSlot(
 
     /** @throws StartRefused unless this is a valid, permanent pgoutput slot of the connected database */
     void requireUsable(Connection connection) throws SQLException {
-        if (!"pgoutput".equals(plugin) || !belongsTo(connection) || temporary || lost) {
+        if (!belongsTo(connection)) {
+            throw new StartRefused(
+                    ("slot %s belongs to %s of this server. Fix: configure another namespace or source.name for this"
+                                    + " database. Tests need no slot: use tailrace db migrate --only tables")
+                            .formatted(name, database == null ? "a standby" : "database " + database));
+        }
+        if (!"pgoutput".equals(plugin) || temporary || lost) {
             throw new StartRefused(
                     ("slot %s already exists and cannot be used (plugin %s, database %s%s%s). Fix: run SELECT "
                                     + "pg_drop_replication_slot('%s') if no consumer needs the slot, or configure another namespace")

@@ -25,7 +25,7 @@ record FunctionHeirs(TableNames tables, List<String> roles, String existing) {
     private static final String OWN = """
             WITH own AS (SELECT f.oid, f.proname, f.proowner, f.proacl
                 FROM pg_catalog.pg_proc f JOIN pg_catalog.pg_namespace n ON n.oid = f.pronamespace
-                WHERE n.nspname = ? AND f.proname = ANY (string_to_array(?, ',')))
+                WHERE n.nspname = ${schema_text} AND f.proname = ANY (string_to_array(${function_names_text}, ',')))
             """;
 
     /** Starts from a function of the executor, because all functions of a mere inbox do not make a role an executor. */
@@ -37,13 +37,28 @@ record FunctionHeirs(TableNames tables, List<String> roles, String existing) {
 
     private static final String EXISTING = OWN + "SELECT ARRAY(SELECT oid FROM own)::text";
 
-    private static final String ADDED = OWN + "SELECT oid::regprocedure::text FROM own WHERE oid <> ALL (?::oid[])";
+    private static final String ADDED =
+            OWN + "SELECT oid::regprocedure::text FROM own WHERE oid <> ALL (${former_functions}::oid[])";
+
+    /**
+     * Adds the queries as the placeholders {@code heirs}, {@code existing} and {@code added}, so that a script can run them.
+     *
+     * @param formerFunctions an SQL expression for the result of the second query
+     */
+    static SqlTemplate withQueries(SqlTemplate template, String formerFunctions) {
+        SqlTemplate names = template.with("function_names_text", SqlTemplate.literal(NAMES))
+                .with("former_functions", formerFunctions);
+        return names.with("heirs", names.fill(HEIRS))
+                .with("existing", names.fill(EXISTING))
+                .with("added", names.fill(ADDED));
+    }
 
     static FunctionHeirs read(Connection connection, TableNames tables) throws SQLException {
-        List<String> roles = SchemaJdbc.list(connection, HEIRS, row -> row.getString(1), tables.schema(), NAMES);
+        SqlTemplate queries = withQueries(SqlTemplate.of(tables), "?");
+        List<String> roles = SchemaJdbc.list(connection, queries.fill(HEIRS), row -> row.getString(1));
         String existing = roles.isEmpty()
                 ? "{}"
-                : SchemaJdbc.first(connection, EXISTING, row -> row.getString(1), tables.schema(), NAMES)
+                : SchemaJdbc.first(connection, queries.fill(EXISTING), row -> row.getString(1))
                         .orElseThrow();
         return new FunctionHeirs(tables, roles, existing);
     }
@@ -52,7 +67,11 @@ record FunctionHeirs(TableNames tables, List<String> roles, String existing) {
     List<String> passOn(Connection connection) throws SQLException {
         List<String> added = roles.isEmpty()
                 ? List.of()
-                : SchemaJdbc.list(connection, ADDED, row -> row.getString(1), tables.schema(), NAMES, existing);
+                : SchemaJdbc.list(
+                        connection,
+                        withQueries(SqlTemplate.of(tables), "?").fill(ADDED),
+                        row -> row.getString(1),
+                        existing);
         if (added.isEmpty()) {
             return List.of();
         }

@@ -7,7 +7,7 @@ import java.util.Map;
 /**
  * The database roles to which a migration grants INSERT, EXECUTE and the insert views. They cannot read rows.
  *
- * <p>The insert views are created only with the grants, because views block changes of column types.
+ * <p>The insert views are created only with the grants or the tables alone, because views block changes of column types.
  *
  * @param applications roles that insert rows and may also write the inbox of any subscription
  * @param writers roles that only insert rows; their inbox privileges are revoked
@@ -15,6 +15,9 @@ import java.util.Map;
 public record Grants(List<String> applications, List<String> writers) {
 
     public static final Grants NONE = new Grants(List.of(), List.of());
+
+    private static final String ON_VIEWS =
+            "GRANT INSERT, SELECT ON ${schema}.outbox_insert, ${schema}.internal_command_insert TO ${role};\n";
 
     public Grants {
         applications = List.copyOf(applications);
@@ -32,7 +35,9 @@ public record Grants(List<String> applications, List<String> writers) {
     private static String sql(SqlTemplate template, Scope scope, String inboxFile) {
         return template.fillResource(inboxFile)
                 + (scope == Scope.ALL
-                        ? template.fillResource("grants_tables.sql") + template.fillResource("insert_views.sql")
+                        ? template.fillResource("grants_tables.sql")
+                                + template.fillResource("insert_views.sql")
+                                + template.fill(ON_VIEWS)
                         : "");
     }
 }

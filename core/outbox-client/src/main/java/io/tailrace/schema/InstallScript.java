@@ -19,13 +19,12 @@ final class InstallScript {
         StringBuilder out = new StringBuilder(
                 HEADER.formatted(captured ? "tables, functions, publication and slot" : "the inbox of a handler"));
         out.append(wrapInTransaction(template.fillResource("checks.sql")
-                + template.fill("\nCREATE SCHEMA IF NOT EXISTS ${schema};\n\n")
+                + "\n" + Backups.readScript()
+                + template.fill("CREATE SCHEMA IF NOT EXISTS ${schema};\n\n")
                 + template.fillResource("schema_version.sql")));
         for (Migration migration : Migration.of(scope)) {
             // In a new installation, an existing function or view belongs to the application.
-            String sql = migration.sql(template).replaceAll("(?m)^( *CREATE) OR REPLACE", "$1");
-            // A comment in V014__command_keys.sql names the wrong option, and a released file cannot change.
-            out.append(wrapInTransaction(sql.replace("db migrate --rebuild-command-keys", "db migrate --lean-tables")));
+            out.append(wrapInTransaction(printed(migration, template).replaceAll("(?m)^( *CREATE) OR REPLACE", "$1")));
         }
         if (captured) {
             out.append(wrapInTransaction(template.fillResource("publication.sql")));
@@ -33,7 +32,12 @@ final class InstallScript {
             out.append(wrapInTransaction(template.fillResource("source.sql")));
         }
         grants.sql(template, scope).values().forEach(sql -> out.append(wrapInTransaction(sql)));
-        return out.toString();
+        return out.append(wrapInTransaction(Backups.adviceScript(template))).toString();
+    }
+
+    /** A comment in V014__command_keys.sql names the wrong option, and a released file cannot change. */
+    static String printed(Migration migration, SqlTemplate template) {
+        return migration.sql(template).replace("db migrate --rebuild-command-keys", "db migrate --lean-tables");
     }
 
     static String wrapInTransaction(String sql) {

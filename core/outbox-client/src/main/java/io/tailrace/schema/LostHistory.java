@@ -7,11 +7,12 @@ import java.sql.SQLException;
 
 /**
  * Recognizes and repairs Tailrace's tables without their migration history, as a dump of the schema alone leaves them.
- * Only an adoption repairs them, because the data may still follow, and would then conflict with the new rows.
+ * A migration does not repair them, because the data may still follow, and would then conflict with the new rows. An
+ * adoption does, and so does {@link TablesScript}, because some frameworks build each database from such a dump.
  */
 final class LostHistory {
 
-    private static final String INSERT_KEY =
+    static final String INSERT_KEY =
             "INSERT INTO ${schema}.message_key (unsigned_until) VALUES ('-infinity') ON CONFLICT DO NOTHING";
 
     private LostHistory() {}

@@ -30,6 +30,8 @@ record Migration(Kind kind, int version, String description, Scope part, List<St
     /** Rises with every change to a repeatable file. A build never replaces a file that was applied with a higher revision. */
     static final int REVISION = 8;
 
+    private static final Migration INBOX = versioned(1, "inbox", Scope.INBOX, "delivery");
+
     static final Migration TABLES = versioned(1, "tables", Scope.ALL, "outbox", "internal_command", "source", "pause");
 
     static final Migration SCHEDULES =
@@ -74,7 +76,7 @@ record Migration(Kind kind, int version, String description, Scope part, List<St
 
     /** In the order of application. After a change, run {@code ShapeFilesTest} with {@code -Dtailrace.shape.update}. */
     static final List<Migration> ALL = List.of(
-            versioned(1, "inbox", Scope.INBOX, "delivery"),
+            INBOX,
             repeatable("ids", Scope.ALL),
             TABLES,
             retired(2, "claim", Scope.ALL),
@@ -174,6 +176,11 @@ record Migration(Kind kind, int version, String description, Scope part, List<St
                         .filter(history::needs)
                         .isPresent())
                 .anyMatch(file -> file.functionNames().contains(name));
+    }
+
+    /** For a repeatable file, the version with which a schema first gets its functions. */
+    Migration introducedBy() {
+        return INTRODUCED_BY.getOrDefault(description, part == Scope.ALL ? TABLES : INBOX);
     }
 
     String label() {

@@ -116,16 +116,25 @@ final class MigrationPrerequisites {
             EXCEPTION WHEN insufficient_privilege THEN RAISE; WHEN OTHERS THEN NULL;
             END $$""";
 
+    /** Only the owner of tables may publish them. Parameters: the schema and the command table. */
+    private static final String FOREIGN_OWNER = """
+            SELECT format('Tailrace''s tables belong to role %1$s, so role %2$I may not publish them; run GRANT %1$s TO %2$I,'
+                    ' or migrate as %1$s', c.relowner::regrole, current_user)
+            FROM pg_catalog.pg_class c JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace
+            WHERE n.nspname = ? AND c.relname = ? AND NOT pg_has_role(c.relowner, 'USAGE')""";
+
     private MigrationPrerequisites() {}
 
     /** @throws StartRefused listing each unmet requirement and its fix */
-    static void require(Connection connection, TableNames tables, Scope scope, String slot) throws SQLException {
+    static void require(Connection connection, TableNames tables, Scope scope, Ownership ownership)
+            throws SQLException {
         HostingProvider hosting = SchemaJdbc.first(
                         connection, HostingProvider.detectionQuery(), row -> HostingProvider.valueOf(row.getString(1)))
                 .orElseThrow();
         List<String> problems = new ArrayList<>(ServerSettings.read(connection).problems(scope, hosting));
         RolePrivileges role = RolePrivileges.read(connection, tables);
-        if (scope == Scope.ALL && ExistingSlot.read(connection, slot).isEmpty()) {
+        if (scope == Scope.ALL
+                && ExistingSlot.read(connection, ownership.slot()).isEmpty()) {
             try {
                 SchemaJdbc.run(connection, PROBE_SLOT_PRIVILEGE);
             } catch (SQLException e) {
@@ -142,7 +151,11 @@ final class MigrationPrerequisites {
                                 hosting.replicationAdvice(role.name())));
             }
         }
-        problems.addAll(role.problems(scope, tables));
+        List<String> foreignOwner = scope == Scope.ALL && !PublicationCheck.exists(connection, ownership.publication())
+                ? SchemaJdbc.list(
+                        connection, FOREIGN_OWNER, row -> row.getString(1), tables.schema(), tables.internalCommand())
+                : List.of();
+        problems.addAll(foreignOwner.isEmpty() ? role.problems(scope, tables) : foreignOwner);
         if (!problems.isEmpty()) {
             throw new StartRefused(problems);
         }

@@ -14,17 +14,9 @@ import java.util.stream.Stream;
 /**
  * Migrates one database: applies the missing SQL files, then creates the publication, slot, source row and grants.
  *
- * <p>After a crash between two files, the next run continues with the missing file. After a crash between slot and
- * source row, the next run adopts the slot. The tables are still empty then, because INSERT is granted last.
+ * <p>After a crash between two steps, the next run continues with the missing one. Single use.
  */
 final class Migrator {
-
-    private static final String STALE_ORIGIN = """
-            SELECT FROM ${schema}.data_origin o, ${schema}.source s
-            HAVING count(*) = 1 AND bool_or(o.namespace IS DISTINCT FROM s.namespace)""";
-
-    private static final String OWN_ORIGIN =
-            "UPDATE ${schema}.data_origin SET namespace = s.namespace, slot = s.slot, publication = s.publication FROM ${schema}.source s";
 
     private final Connection connection;
     private final TableNames tables;
@@ -35,6 +27,7 @@ final class Migrator {
     private final int maxAttempts;
     private final Consumer<String> progress;
     private final List<String> changes = new ArrayList<>();
+    private final List<String> notes = new ArrayList<>();
 
     Migrator(
             Connection connection,
@@ -54,13 +47,19 @@ final class Migrator {
     }
 
     MigrationReport migrate(Grants grants) throws SQLException {
+        return migrate(grants, scope == Scope.ALL);
+    }
+
+    /** @param captured whether to create publication, slot and source row */
+    MigrationReport migrate(Grants grants, boolean captured) throws SQLException {
         if (!connection.getAutoCommit()) {
             throw new IllegalStateException(
                     "a migration manages its own transactions; pass a connection in autocommit mode");
         }
-        MigrationPrerequisites.require(connection, tables, scope, ownership.slot());
-        lock.runExclusively(() -> runSteps(grants));
-        List<String> notes = new ArrayList<>(MigrationPrerequisites.warnings(connection, tables));
+        // The tables alone need no more than an inbox does.
+        MigrationPrerequisites.require(connection, tables, captured ? scope : Scope.INBOX, ownership);
+        lock.runExclusively(() -> runSteps(grants, captured));
+        notes.addAll(MigrationPrerequisites.warnings(connection, tables));
         if (scope == Scope.ALL) {
             // Last and without the lock, because it can take long and nothing depends on it.
             LeaseIndex.build(connection, tables, maxAttempts, progress).ifPresent(changes::add);
@@ -71,7 +70,6 @@ final class Migrator {
 
     /** Migrates as {@link SchemaUpdate} describes. */
     MigrationReport update(List<RoleGrant> grants, boolean withSlot) throws SQLException {
-        List<String> notes = new ArrayList<>();
         boolean captured = withSlot && scope == Scope.ALL;
         Optional<MigrationHistory> history = readHistory();
         boolean installed = history.filter(applied -> applied.has(scope)).isPresent()
@@ -79,7 +77,7 @@ final class Migrator {
                         || (!history.orElseThrow().needs(Migration.TABLES)
                                 && Source.read(connection, tables).isPresent()));
         if (withSlot && !installed) {
-            notes.addAll(migrate(Grants.NONE).notes());
+            migrate(Grants.NONE);
         } else if (history.isEmpty() || Migration.of(scope).stream().anyMatch(history.get()::needs)) {
             lock.runExclusively(() -> {
                 applyMissingFiles();
@@ -151,7 +149,7 @@ final class Migrator {
     }
 
     /** Each step is a transaction under the migration lock, and rechecks whether another migration has already done it. */
-    private void runSteps(Grants grants) throws SQLException {
+    private void runSteps(Grants grants, boolean captured) throws SQLException {
         applyMissingFiles();
         changes.addAll(SubscriberKeys.dropUnused(connection, tables, lock));
         requireNoDifferences(compareShape(), "the tables do not match this release");
@@ -159,8 +157,17 @@ final class Migrator {
             setReplicaIdentity();
             lock.runWithRetries("repairing the triggers", () -> changes.addAll(Triggers.repair(connection, tables)));
             lock.runWithRetries("looking for tenants' deduplication keys", this::noticeTenantsKeys);
-            lock.runWithTimeout("creating the publication", this::ensurePublication);
-            lock.runWithTimeout("creating the slot", this::ensureSlotAndSource);
+        }
+        if (captured) {
+            CaptureSetup capture = new CaptureSetup(connection, tables, ownership, changes::add);
+            lock.runWithTimeout("creating the publication", capture::ensurePublication);
+            lock.runWithTimeout("creating the slot", capture::ensureSlotAndSource);
+            capture.notice().ifPresent(notes::add);
+        } else if (scope == Scope.ALL) {
+            // The owner needs no grant, but an application's tests insert as its production role does.
+            lock.runWithTimeout(
+                    "creating the insert views",
+                    () -> SchemaJdbc.run(connection, template.fillResource("insert_views.sql")));
         }
         for (Map.Entry<String, String> granted : grants.sql(template, scope).entrySet()) {
             lock.runWithTimeout("granting", () -> grant(applicationRights(), granted.getKey(), granted.getValue()));
@@ -168,10 +175,14 @@ final class Migrator {
     }
 
     private void applyMissingFiles() throws SQLException {
+        Backups backups = Backups.read(connection);
         List<Migration> missing = new ArrayList<>();
         lock.runWithTimeout("reading the schema's version", () -> missing.addAll(prepare()));
         for (Migration migration : missing) {
             lock.runWithRetries(migration.label(), () -> apply(migration));
+        }
+        if (!missing.isEmpty()) {
+            notes.addAll(backups.advice(connection, template));
         }
     }
 
@@ -259,71 +270,6 @@ final class Migrator {
         }
     }
 
-    private void ensurePublication() throws SQLException {
-        if (PublicationCheck.exists(connection, ownership.publication())) {
-            requireNoDifferences(
-                    PublicationCheck.differences(connection, tables, ownership.publication()),
-                    "the publication does not match this release; rows committed since it was altered may not have been published");
-        } else if (Source.read(connection, tables).isPresent()) {
-            throw new StartRefused(
-                    ("publication %s no longer exists; rows committed since it was dropped are not captured. %s. Otherwise recreate it "
-                                    + "with %s, then publish the missed rows: tailrace engine recover --from-table")
-                            .formatted(
-                                    ownership.publication(),
-                                    StartRefused.COPY_ADVICE,
-                                    template.fillResource("publication.sql")
-                                            .replaceAll("(?m)^--.*\n", "")
-                                            .replaceAll("\\s+", " ")
-                                            .strip()));
-        } else {
-            SchemaJdbc.run(connection, template.fillResource("publication.sql"));
-            changes.add("created publication " + ownership.publication());
-        }
-    }
-
-    /** After a move by the data alone, the row that the operator has kept may be that of the former database. */
-    private void ownRemainingOrigin() throws SQLException {
-        if (SchemaJdbc.exists(connection, template.fill(STALE_ORIGIN))) {
-            SchemaJdbc.run(connection, template.fill(OWN_ORIGIN));
-        }
-    }
-
-    private void ensureSlotAndSource() throws SQLException {
-        Optional<ExistingSlot> slot = ExistingSlot.read(connection, ownership.slot());
-        Optional<Source> source = Source.read(connection, tables);
-        if (source.isPresent()) {
-            ownRemainingOrigin();
-            if (slot.isEmpty()) {
-                throw new StartRefused(
-                        ("slot %s, created at %s, no longer exists: rows committed since it was last read are not in Kafka. %s. Otherwise "
-                                        + "list them with tailrace engine recover --from-table --dry-run, then publish them with tailrace engine "
-                                        + "recover --from-table. Recreating the slot by hand would leave a gap")
-                                .formatted(ownership.slot(), source.get().slotCreatedLsn(), StartRefused.COPY_ADVICE));
-            }
-            slot.get().requireOwnDatabase(connection);
-            return;
-        }
-        // Grants follow the source row, so the tables should be empty. A new slot would miss existing rows.
-        String uncaptured = "SELECT FROM %s UNION ALL SELECT FROM %s LIMIT 1"
-                .formatted(tables.qualified(tables.outbox()), tables.qualified(tables.internalCommand()));
-        if (SchemaJdbc.exists(connection, uncaptured)) {
-            throw new StartRefused(
-                    ("%s or %s contains rows written before the slot existed, which cannot be captured. Fix: move them to "
-                                    + "another table, migrate, and insert them again")
-                            .formatted(tables.qualified(tables.outbox()), tables.qualified(tables.internalCommand())));
-        }
-        if (slot.isPresent()) {
-            slot.get().requireUsable(connection);
-            changes.add("adopted slot " + ownership.slot() + " of an interrupted migration");
-        } else {
-            SchemaJdbc.run(connection, template.fillResource("slot.sql"));
-            changes.add("created slot " + ownership.slot());
-        }
-        SchemaJdbc.run(connection, template.fillResource("source.sql"));
-        changes.add("recorded the owner of the tables: namespace %s, slot %s, publication %s"
-                .formatted(ownership.namespace(), ownership.slot(), ownership.publication()));
-    }
-
     private String applicationRights() {
         return scope == Scope.ALL ? "INSERT and EXECUTE" : "EXECUTE";
     }
@@ -348,7 +294,7 @@ final class Migrator {
                 .orElse("");
     }
 
-    private static void requireNoDifferences(List<Difference> differences, String summary) {
+    static void requireNoDifferences(List<Difference> differences, String summary) {
         if (!differences.isEmpty()) {
             throw new StartRefused(
                     Stream.concat(Stream.of(summary + ":"), differences.stream().map(Difference::toString))

@@ -36,6 +36,25 @@ public final class Schema {
         return InstallScript.generate(tables, scope, ownership, grants);
     }
 
+    /**
+     * Returns one SQL statement that installs or upgrades the tables and functions, without publication and slot. It
+     * needs only a role that may create the schema, and leaves a current or newer schema alone.
+     */
+    public static String tablesScript(TableNames tables, Grants grants) {
+        return TablesScript.generate(tables, grants);
+    }
+
+    /**
+     * Like {@link #migrate(Connection, TableNames, Scope, Ownership, Grants, Consumer)}, without publication and slot. No
+     * row is delivered until that method adds them.
+     */
+    public static MigrationReport migrateTables(
+            Connection connection, TableNames tables, Ownership ownership, Grants grants, Consumer<String> progress)
+            throws SQLException {
+        return new Migrator(connection, tables, Scope.ALL, ownership, MigrationLock.MAX_ATTEMPTS, progress)
+                .migrate(grants, false);
+    }
+
     /** Like {@link #migrate(Connection, TableNames, Scope, Ownership, List)}, without grants. */
     public static MigrationReport migrate(Connection connection, TableNames tables, Scope scope, Ownership ownership)
             throws SQLException {
@@ -133,6 +152,16 @@ public final class Schema {
      */
     public static List<Difference> differences(Connection connection, TableNames tables, Scope scope)
             throws SQLException {
+        return differences(connection, tables, scope, true);
+    }
+
+    /** Like {@link #differences(Connection, TableNames)}, and accepts tables that have no publication and slot yet. */
+    public static List<Difference> tableDifferences(Connection connection, TableNames tables) throws SQLException {
+        return differences(connection, tables, Scope.ALL, false);
+    }
+
+    private static List<Difference> differences(
+            Connection connection, TableNames tables, Scope scope, boolean needsOwner) throws SQLException {
         List<Difference> differences = new ArrayList<>(
                 SchemaComparison.compare(tables, SchemaShape.expected(scope), SchemaShape.read(connection, tables)));
         // The comparison of triggers needs a function and the tables.
@@ -146,7 +175,7 @@ public final class Schema {
             if (source.isPresent()) {
                 publication = source.get().ownership().publication();
                 differences.addAll(PublicationCheck.differences(connection, tables, publication));
-            } else {
+            } else if (needsOwner) {
                 differences.add(new Difference(
                         tables.qualified(TableNames.SOURCE),
                         "the row that names the owner",

@@ -84,7 +84,7 @@ public final class SchemaUpdate {
         return this;
     }
 
-    /** Creates neither publication nor slot. Only for tests, because no engine can ever capture the rows. */
+    /** Creates neither publication nor slot. No row is delivered until a later migration adds them. */
     public SchemaUpdate withoutSlot() {
         withSlot = false;
         return this;

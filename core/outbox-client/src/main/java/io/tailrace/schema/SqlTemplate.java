@@ -20,8 +20,8 @@ final class SqlTemplate {
 
     private static final Pattern PLACEHOLDER = Pattern.compile("\\$\\{([a-z_]+)}");
 
-    /** The dollar quotes around function bodies. A name that contains one would end the body. */
-    private static final List<String> BODY_QUOTES = List.of("$sql$");
+    /** The dollar quotes around function bodies and scripts. A name that contains one would end the body. */
+    private static final List<String> BODY_QUOTES = List.of("$sql$", "$tailrace_file$", "$tailrace_script$");
 
     private final Map<String, String> values;
 

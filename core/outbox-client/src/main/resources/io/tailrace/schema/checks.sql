@@ -7,7 +7,7 @@ BEGIN
         RAISE EXCEPTION 'the database is encoded in %; Tailrace needs UTF8', pg_catalog.current_setting('server_encoding');
     ELSIF ${captured} AND pg_catalog.current_setting('wal_level') <> 'logical' THEN
         RAISE EXCEPTION 'wal_level is %; run ALTER SYSTEM SET wal_level = ''logical'' and restart the server',
-            pg_catalog.current_setting('wal_level');
+            pg_catalog.current_setting('wal_level') USING HINT = 'Tests need no slot: use tailrace db script --only tables.';
     END IF;
 END
 $sql$;

@@ -13,7 +13,9 @@ BEGIN
     LOOP
         EXECUTE pg_catalog.format('CREATE VIEW %s WITH (security_barrier) AS SELECT * FROM %s WHERE false', missing.name, missing.base);
         EXECUTE pg_catalog.format('COMMENT ON VIEW %s IS %L', missing.name, mark);
+        -- If an administrator creates the view, the table's owner must still be able to grant it.
+        EXECUTE pg_catalog.format('ALTER VIEW %s OWNER TO %s', missing.name,
+            (SELECT c.relowner::regrole FROM pg_catalog.pg_class c WHERE c.oid = missing.base::regclass));
     END LOOP;
 END
 $sql$;
-GRANT INSERT, SELECT ON ${schema}.outbox_insert, ${schema}.internal_command_insert TO ${role};

@@ -9,6 +9,7 @@ import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import java.sql.Connection;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 @RealParts
@@ -78,6 +79,19 @@ class InstallScriptTest {
                     .asString()
                     .startsWith(
                             "schema mismatch in \"Schéma \"\"ß\"\" 'q' \\\".\"BEFEHLE ${x} 表\": default of column id is none, expected \"Schéma");
+        }
+    }
+
+    @Test
+    @Tag("long")
+    void scriptOfTheTablesSupportsThemToo(Stack stack) throws Exception {
+        try (Connection connection = stack.connect()) {
+            String script = PersianLocale.during(
+                    () -> Schema.tablesScript(SPECIAL_NAMES, new Grants(List.of("postgres"), List.of())));
+            SchemaJdbc.run(connection, script);
+            SchemaJdbc.run(connection, "TRUNCATE " + SPECIAL_NAMES.qualified("schema_version") + ";" + script);
+
+            assertThat(Schema.tableDifferences(connection, SPECIAL_NAMES)).isEmpty();
         }
     }
 

@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -83,6 +84,26 @@ class UpgradeTest {
             }
             connection.setAutoCommit(true);
             Schema.migrate(connection, TableNames.DEFAULT, scope, ownership);
+
+            List<String> upgraded = dump(connection);
+            assertThat(upgraded).filteredOn(line -> !fresh.contains(line)).isEmpty();
+            assertThat(upgraded).containsExactlyInAnyOrderElementsOf(fresh);
+        }
+    }
+
+    @ParameterizedTest
+    @Tag("long")
+    @CsvSource({"ALL, 11", "ALL, 13", "ALL, 17", "INBOX, 21", "ALL, 21"})
+    void scriptOfTheTablesUpgradesToTheFreshSchema(Scope scope, int version, Stack stack) throws Exception {
+        try (Connection connection = stack.connect()) {
+            connection.setAutoCommit(false);
+            SchemaTestDatabase.install(connection, Scope.ALL);
+            SchemaJdbc.run(connection, SqlTemplate.of(TableNames.DEFAULT).fillResource("insert_views.sql"));
+            List<String> fresh = dump(connection);
+            connection.rollback();
+
+            installRelease(connection, scope, version);
+            SchemaJdbc.run(connection, Schema.tablesScript(TableNames.DEFAULT, Grants.NONE));
 
             List<String> upgraded = dump(connection);
             assertThat(upgraded).filteredOn(line -> !fresh.contains(line)).isEmpty();
@@ -266,7 +287,9 @@ class UpgradeTest {
 
     static void installRelease(Connection connection, Scope scope, int version) throws Exception {
         if (version > FIRST_RELEASE) {
-            SchemaJdbc.run(connection, readReleasedFile(version, scope.name()));
+            String sql = readReleasedFile(version, scope.name());
+            // The driver would commit between the statements of a file.
+            SchemaJdbc.run(connection, connection.getAutoCommit() ? InstallScript.wrapInTransaction(sql) : sql);
             return;
         }
         SqlTemplate template = SqlTemplate.of(TableNames.DEFAULT);

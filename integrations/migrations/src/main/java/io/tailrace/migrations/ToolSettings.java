@@ -40,11 +40,14 @@ final class ToolSettings {
         validate(noun);
         // The inbox belongs to no namespace.
         SchemaUpdate update = SchemaUpdate.of(values.getOrDefault("namespace", "inbox"))
-                .scope(values.containsKey("only") ? Scope.INBOX : Scope.ALL)
+                .scope(isOnly("inbox") ? Scope.INBOX : Scope.ALL)
                 .tables(new TableNames(
                         values.getOrDefault("schema", TableNames.DEFAULT.schema()),
                         values.getOrDefault("outbox", TableNames.DEFAULT.outbox()),
                         values.getOrDefault("internal_command", TableNames.DEFAULT.internalCommand())));
+        if (isOnly("tables")) {
+            update.withoutSlot();
+        }
         String source = values.get("source");
         if (source != null) {
             update.source(source);
@@ -61,16 +64,20 @@ final class ToolSettings {
                 .filter(name -> !NAMES.contains(name))
                 .forEach(name -> problems.add("the %s %s is unknown; Tailrace reads %s"
                         .formatted(noun, PREFIX + name, PREFIX + String.join(", " + PREFIX, NAMES))));
-        if (!values.getOrDefault("only", "inbox").equals("inbox")) {
-            problems.add("the %s tailrace_only must be inbox, or unset".formatted(noun));
+        if (values.containsKey("only") && !isOnly("inbox") && !isOnly("tables")) {
+            problems.add("the %s tailrace_only must be inbox, tables, or unset".formatted(noun));
         }
-        if (!values.containsKey("namespace") && !values.containsKey("only")) {
+        if (!values.containsKey("namespace") && !isOnly("inbox")) {
             problems.add("the %s tailrace_namespace is missing; set it to the namespace of Tailrace's configuration"
                     .formatted(noun));
         }
         if (!problems.isEmpty()) {
             throw new StartRefused(problems);
         }
+    }
+
+    private boolean isOnly(String part) {
+        return part.equals(values.get("only"));
     }
 
     private Stream<String> roles(String name) {

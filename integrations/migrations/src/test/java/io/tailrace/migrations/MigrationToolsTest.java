@@ -7,11 +7,14 @@ import static org.awaitility.Awaitility.await;
 
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.migrations.Shop.Way;
+import io.tailrace.schema.Grants;
 import io.tailrace.schema.ReleasedSchema;
 import io.tailrace.schema.Schema;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import java.io.StringWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.Statement;
 import java.time.Duration;
@@ -26,8 +29,10 @@ import liquibase.Contexts;
 import liquibase.LabelExpression;
 import liquibase.Liquibase;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.flywaydb.core.Flyway;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -196,6 +201,27 @@ class MigrationToolsTest {
         shop.settings.putAll(Map.of("tailrace_namespace", "", "tailrace_only", "inbox"));
         shop.flyway().locations("none").load().migrate();
         shop.as(shop.app).execute("SELECT tailrace.begin_delivery('a', gen_random_uuid())");
+    }
+
+    @Test
+    @Tag("long")
+    void installsTheTablesAloneByCallbackOrAsAPlainFile(Stack stack, @TempDir Path files) throws Exception {
+        Shop shop = new Shop(stack);
+        stack.execute("ALTER ROLE " + shop.owner + " NOREPLICATION");
+        shop.settings.put("tailrace_only", "tables");
+        shop.flyway().locations("none").load().migrate();
+        shop.as(shop.app).execute("INSERT INTO tailrace.outbox (event_name) VALUES ('a.b')");
+
+        stack.execute("DROP SCHEMA tailrace CASCADE");
+        Files.writeString(files.resolve("V1__tailrace.sql"), Schema.tablesScript(TableNames.DEFAULT, Grants.NONE));
+        Flyway.configure()
+                .dataSource(shop.flyway().getDataSource())
+                .locations("filesystem:" + files)
+                .load()
+                .migrate();
+        try (Connection connection = stack.connect()) {
+            assertThat(Schema.tableDifferences(connection, TableNames.DEFAULT)).isEmpty();
+        }
     }
 
     private static FutureTask<?> startUntil(ThrowingCallable instance, Callable<Boolean> waits) {

@@ -230,6 +230,74 @@ class RestoredDumpsTest {
                 .isOne();
     }
 
+    @Test
+    void printedGrantsLetABackupGoOnAndHideTheKeyFromTheApplication(Stack stack) throws Exception {
+        String owner = stack.namespace() + "_app";
+        try (TestPipeline original = pipeline(stack, "owned")) {
+            sql("owned").execute("CREATE ROLE " + owner + " LOGIN", "ALTER DATABASE owned OWNER TO " + owner);
+            as(owner, "owned").execute("CREATE TABLE orders (id serial)");
+
+            String note = original.run("db migrate --grant-to " + owner)
+                    .lines()
+                    .filter(line -> line.contains("pg_dump by role " + owner))
+                    .findFirst()
+                    .orElseThrow();
+            assertThat(run(List.of("pg_dump", address(owner, "owned")))).contains("permission denied");
+            // The second statement stands for an upgrade.
+            sql("owned").execute(note.substring(note.indexOf("CREATE ROLE")), "CREATE TABLE tailrace.later (id int)");
+            as(owner, "owned").execute(INSERT.formatted("old"));
+
+            server.createDatabase(stack.database());
+            assertThat(restore(stack, dump(owner + "_backup", "owned"))).isEmpty();
+            String content = "SELECT concat(key, payload) FROM tailrace.message_key, tailrace.internal_command";
+            assertThat(sql(stack.database()).texts(content))
+                    .hasSize(1)
+                    .isEqualTo(sql("owned").texts(content));
+            assertThatThrownBy(() -> as(owner, "owned").texts("SELECT key FROM tailrace.message_key"))
+                    .hasMessageContaining("permission denied");
+            assertThat(original.run("db migrate")).doesNotContain("pg_dump");
+        }
+    }
+
+    @Test
+    void applicationsOwnTablesAreCompletedWithTheirRowsAndStayDumpable(Stack stack) throws Exception {
+        String owner = stack.namespace() + "_app";
+        try (TestPipeline pipeline = pipeline(stack, stack.database())) {
+            sql("postgres")
+                    .execute(
+                            "CREATE ROLE " + owner + " LOGIN",
+                            "ALTER DATABASE %s OWNER TO %s".formatted(stack.database(), owner),
+                            "CREATE DATABASE restored OWNER " + owner);
+            Path script = Files.writeString(directory.resolve("tailrace.sql"), pipeline.run("db script --only tables"));
+            assertThat(run(List.of("psql", "-X", "--file=" + script, address(owner, stack.database()))))
+                    .isEqualTo("DO\n");
+            pipeline.run("db check --only tables");
+            assertThat(pipeline.run("db migrate --only tables")).contains("up to date");
+            as(owner, stack.database()).execute(INSERT.formatted("old"));
+
+            assertThat(pipeline.run("db migrate"))
+                    .contains("rows from before the slot", RECOVER)
+                    .doesNotContain("pg_dump");
+            as(owner, stack.database()).execute(INSERT.formatted("between"));
+            assertThatThrownBy(() -> pipeline.launch(ENGINE, ENGINE.create(pipeline.config())))
+                    .hasMessageContaining("rows from before the slot");
+            pipeline.stop(ENGINE).run(RECOVER);
+            as(owner, stack.database()).execute(INSERT.formatted("new"));
+            startExecutor(pipeline.start(ENGINE, ROUTER));
+
+            await().atMost(TIMEOUT).until(() -> handled.contains("new"));
+            assertThat(handled).containsExactly("old", "between", "new");
+            assertThat(stack.reader().awaitCount(3, TIMEOUT, pipeline.topics().rawEvents()))
+                    .extracting(record -> TopicReader.text(record.value()))
+                    .containsExactly("\"old\"", "\"between\"", "\"new\"");
+            assertThat(run(List.of(
+                            "pg_restore",
+                            address(owner, "restored"),
+                            dump(owner, stack.database()).toString())))
+                    .isEmpty();
+        }
+    }
+
     /** The new rows have the key of the copied ones, and so would follow them. */
     private void assertRunsOnlyNewRows(Stack stack, TestPipeline staging) throws Exception {
         sql(stack.database()).execute(INSERT.formatted("new"));
@@ -298,23 +366,31 @@ class RestoredDumpsTest {
         return new SqlRunner(server.jdbcUrl(database));
     }
 
+    private static SqlRunner as(String role, String database) {
+        return new SqlRunner(server.jdbcUrl(database).replace("user=postgres", "user=" + role));
+    }
+
     private static Path dump(String database) throws Exception {
+        return dump("postgres", database);
+    }
+
+    private static Path dump(String role, String database) throws Exception {
         Path file = Files.createTempFile(directory, database, ".dump");
-        assertThat(run(List.of("pg_dump", "--format=custom", "--file=" + file, address(database))))
+        assertThat(run(List.of("pg_dump", "--format=custom", "--file=" + file, address(role, database))))
                 .isEmpty();
         return file;
     }
 
     /** Returns the errors, after which {@code pg_restore} goes on. */
     private static String restore(Stack stack, Path dump, String... options) throws Exception {
-        List<String> command = new ArrayList<>(List.of("pg_restore", address(stack.database())));
+        List<String> command = new ArrayList<>(List.of("pg_restore", address("postgres", stack.database())));
         command.addAll(List.of(options));
         command.add(dump.toString());
         return run(command);
     }
 
-    private static String address(String database) {
-        return "--dbname=postgresql://postgres@127.0.0.1:" + server.port() + "/" + database;
+    private static String address(String role, String database) {
+        return "--dbname=postgresql://" + role + "@127.0.0.1:" + server.port() + "/" + database;
     }
 
     private static String run(List<String> command) throws IOException, InterruptedException {
