@@ -43,6 +43,9 @@ public final class SwarmMain {
     /** The name of commands that meet one outage together. No other command's success closes their circuit breaker. */
     public static final String POLLING = "swarm-polling.report";
 
+    /** The name of the command for a death. No pause, limit or erasure of the swarm selects it. */
+    public static final String ON_DEAD = "swarm-dead.note";
+
     /** The inbound that receives {@link #SENDER_TOPIC}. */
     public static final String INBOUND = "swarm";
 
@@ -55,6 +58,7 @@ public final class SwarmMain {
                 tenants text[] NOT NULL, managed boolean NOT NULL DEFAULT false);
             CREATE TABLE proof_swarm_snooze (id uuid PRIMARY KEY, down_until bigint NOT NULL, probed text);
             CREATE INDEX ON proof_swarm_effect (id);
+            CREATE TABLE proof_swarm_noted_death (id uuid NOT NULL, tenant text);
             CREATE TABLE proof_swarm_mended (id uuid PRIMARY KEY)""";
 
     private static final String EFFECT = "INSERT INTO proof_swarm_effect (id, tenants, managed) VALUES (?, ?, ?)";
@@ -173,6 +177,7 @@ public final class SwarmMain {
         Handlers.Builder handlers = Handlers.builder()
                 .add(new OfCommands(database, clock, false))
                 .add(new OfCommands(database, clock, true))
+                .add(CommandHandler.of(ON_DEAD, Death.class, SwarmMain::noteDeath))
                 .add(new OfEvents(database, clock, renamed(SUBSCRIPTION, renames)));
         if (Boolean.parseBoolean(arguments[4])) {
             SwarmTenants.addTo(handlers, database.jdbcUrl());
@@ -185,6 +190,18 @@ public final class SwarmMain {
         CommandExecutor executor = new CommandExecutor(config, handlers.build(), new SimpleMeterRegistry(), clock);
         executor.start();
         ParentChannel.reportHealth(executor, 20, health -> health.state().name());
+    }
+
+    /** The payload of {@link #ON_DEAD}. */
+    public record Death(UUID id, String name, String reason, int attempts) {}
+
+    private static Result noteDeath(Death death, CommandContext command) throws SQLException {
+        SqlRunner.execute(
+                command.connection(),
+                "INSERT INTO proof_swarm_noted_death VALUES (?, ?)",
+                death.id(),
+                command.origin().tenantId());
+        return Result.success();
     }
 
     private record OfCommands(SqlRunner database, Clock clock, boolean sharesTransaction) implements CommandHandler {

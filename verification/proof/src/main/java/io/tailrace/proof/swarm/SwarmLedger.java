@@ -24,6 +24,22 @@ final class SwarmLedger {
             CREATE TABLE proof_swarm_queued (id uuid NOT NULL, n bigint NOT NULL, tenant text);
             CREATE TABLE proof_swarm_letter (id uuid NOT NULL, reason text NOT NULL)""";
 
+    /** A trigger sees each death, however it comes about. Replays, discards and deletions leave no trace of it in the row. */
+    private static final String WITNESS_DEATHS = """
+            CREATE TABLE proof_swarm_death (id uuid NOT NULL, tenant text);
+            CREATE FUNCTION proof_swarm_witness() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
+                INSERT INTO public.proof_swarm_death VALUES (NEW.id, NEW.tenant_id);
+                RETURN NULL;
+            END $$;
+            CREATE TRIGGER proof_swarm_witness AFTER UPDATE ON tailrace.internal_command FOR EACH ROW
+                WHEN (NEW.status = 'DEAD' AND OLD.status <> 'DEAD' AND strpos(NEW.headers::text, 'tailrace.on-dead') > 0)
+                EXECUTE FUNCTION proof_swarm_witness()""";
+
+    private static final String MISCOUNTED_DEATHS = """
+            SELECT concat_ws(' ', id, tenant, 'died', sum(died), 'noted', sum(noted))
+            FROM (SELECT *, 1 AS died, 0 AS noted FROM proof_swarm_death UNION ALL SELECT *, 0, 1 FROM proof_swarm_noted_death) d
+            GROUP BY id, tenant HAVING sum(died) <> sum(noted)""";
+
     /** Draws from the effects' sequence before the commit, so the promised run must draw a higher number. */
     private static final String QUEUE = """
             INSERT INTO proof_swarm_queued
@@ -78,7 +94,10 @@ final class SwarmLedger {
             UPDATE proof_swarm SET owed = nullif(owed, true), ordered = false
              WHERE starts_with(key, ?) AND channel <> 'commands' AND id NOT IN (SELECT id FROM tailrace.outbox)""";
 
-    static final String COUNT_OPEN = "SELECT count(*)" + WITHOUT_EFFECT;
+    /** Includes the commands for deaths, which no ledger row owes. */
+    static final String COUNT_OPEN = """
+            SELECT (SELECT count(*) %s)
+                + (SELECT count(*) FROM tailrace.internal_command WHERE command_name = '%s' AND status = 'PENDING')""".formatted(WITHOUT_EFFECT, SwarmMain.ON_DEAD);
 
     private final Connection connection;
 
@@ -86,6 +105,7 @@ final class SwarmLedger {
     SwarmLedger(Connection connection) throws SQLException {
         this.connection = connection;
         SqlRunner.execute(connection, CREATE);
+        SqlRunner.execute(connection, WITNESS_DEATHS);
         SqlRunner.execute(connection, SwarmMain.CREATE_TABLES);
     }
 
@@ -185,6 +205,7 @@ final class SwarmLedger {
                 "No row ran beside an operator's actions, so those are untested.");
         verdict.put("swarmManagedEffects", count("proof_swarm_effect WHERE managed"));
         verdict.put("swarmSnoozedProbes", count("proof_swarm_snooze WHERE probed IS NOT NULL"));
+        verdict.put("swarmDeaths", count("proof_swarm_death"));
         verdict.put("swarmErasedEvents", count("proof_swarm WHERE erased AND channel <> 'commands'"));
         addCheck(
                 verdict,
@@ -194,6 +215,7 @@ final class SwarmLedger {
         addCheck(verdict, "swarmOrderViolations", REORDERED);
         addCheck(verdict, "swarmWrongTenant", WRONG_TENANT);
         addCheck(verdict, "swarmFalseDeadLetters", FALSE_LETTERS);
+        addCheck(verdict, "swarmMiscountedDeaths", MISCOUNTED_DEATHS);
         addCheck(verdict, "swarmStuckBreakers", SwarmMain.STUCK_BREAKERS);
         addCheck(verdict, "swarmStranded", DESCRIBE + WITHOUT_EFFECT + " AND " + IS_UNFINISHED + " ORDER BY n");
     }

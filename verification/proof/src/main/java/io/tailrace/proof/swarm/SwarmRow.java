@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
 record SwarmRow(UUID id, String name, String key, @Nullable String tenant, SwarmMain.Script script) {
 
     private static final String INSERT_COMMAND = """
-            INSERT INTO tailrace.internal_command (id, command_name, ordering_key, tenant_id, payload, run_at)
-            VALUES (?, ?, ?, ?, ?::json, now() + ? * interval '1 ms')""";
+            INSERT INTO tailrace.internal_command (id, command_name, ordering_key, tenant_id, payload, run_at, headers)
+            VALUES (?, ?, ?, ?, ?::json, now() + ? * interval '1 ms', '{"tailrace.on-dead": "%s"}')""".formatted(SwarmMain.ON_DEAD);
 
     private static final String INSERT_EVENT =
             "INSERT INTO tailrace.outbox (id, event_name, ordering_key, tenant_id, payload) VALUES (?, ?, ?, ?, ?::json)";

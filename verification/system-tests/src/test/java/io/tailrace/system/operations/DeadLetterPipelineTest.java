@@ -10,6 +10,7 @@ import io.tailrace.client.TailraceClient;
 import io.tailrace.operations.deadletter.DeadLetter;
 import io.tailrace.operations.deadletter.DeadLetterFilter;
 import io.tailrace.operations.replay.Replay;
+import io.tailrace.system.fixture.EffectHandler;
 import io.tailrace.system.fixture.PipelineStage;
 import io.tailrace.system.fixture.TestApplication;
 import io.tailrace.system.fixture.TestPipeline;
@@ -27,6 +28,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -113,6 +115,40 @@ class DeadLetterPipelineTest {
                     .isEqualTo("DEAD");
             assertThat(app.commandColumn(id, "reason")).isEqualTo(commands.get(id));
         }
+    }
+
+    /** The command for a death has no handler here, so its own dead letter shows that it has passed the pipeline. */
+    @Test
+    void everyWayToDieInsertsOneCommandForTheDeath() throws SQLException {
+        String large = "\"" + "x".repeat(200_000) + "\"";
+        Map<UUID, String> reasons = Map.of(
+                insertWithOnDead(EffectHandler.NAME, "{\"n\":1,\"unless\":\"never\"}", ""), "retries-exhausted",
+                insertWithOnDead(EffectHandler.NAME, "{\"n\":1,\"rejectUnless\":\"never\"}", ""), "rejected",
+                insertWithOnDead(EffectHandler.NAME, "\"no job\"", ""), "payload-unreadable",
+                insertWithOnDead(EffectHandler.NAME, "{}", ", \"half\": \"\\ud800\""), "malformed",
+                insertWithOnDead(EffectHandler.NAME, large, ""), "too-large",
+                insertWithOnDead("audit.write", "{}", ""), "handler-missing",
+                insertWithOnDead("email:send", "{}", ""), "name-invalid");
+        awaitDeadLetters("commands", reasons.keySet());
+
+        String query = "SELECT string_agg(%s, ' ') FROM tailrace.internal_command WHERE causation_id = '%s'";
+        Set<UUID> inserted = new HashSet<>();
+        for (Map.Entry<UUID, String> job : reasons.entrySet()) {
+            assertThat(app.queryString(query.formatted("payload ->> 'reason'", job.getKey())))
+                    .isEqualTo(job.getValue());
+            inserted.add(UUID.fromString(app.queryString(query.formatted("id::text", job.getKey()))));
+        }
+        awaitDeadLetters("commands", inserted);
+        assertThat(app.queryLong("SELECT count(*) FROM tailrace.internal_command WHERE command_name = 'shop.failed'"))
+                .isEqualTo(reasons.size());
+    }
+
+    private static UUID insertWithOnDead(String name, String payload, String otherHeaders) throws SQLException {
+        UUID id = UUID.randomUUID();
+        stack.execute("""
+                INSERT INTO tailrace.internal_command (id, command_name, payload, headers)
+                VALUES ('%s', '%s', '%s', '{"tailrace.on-dead": "shop.failed"%s}')""".formatted(id, name, payload, otherHeaders));
+        return id;
     }
 
     private static void assertDiagnostics(DeadLetter letter, String reason) {
