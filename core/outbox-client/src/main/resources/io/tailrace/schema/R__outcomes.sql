@@ -12,6 +12,8 @@ BEGIN
     RETURN QUERY SELECT
             CASE WHEN c.status <> 'PENDING' THEN c.status
                 WHEN c.claimed_until > statement_timestamp() OR c.id::text = current_setting('tailrace.running_command', true)
+                    -- Its endpoint has answered that it is still working.
+                    OR c.claim_token = c.id AND c.claimed_until IS NULL AND c.hold IS NULL
                     OR d.due <= statement_timestamp() AND c.xmax <> '0' AND c.xmax <> c.xmin
                         AND c.xmax IN (SELECT a.backend_xid FROM pg_stat_get_activity(NULL) a) THEN 'RUNNING'
                 ELSE 'WAITING' END,

@@ -70,6 +70,8 @@ class OutcomesTest {
         assertThat(COMMANDS.state(worker, id).map(CommandState::state))
                 .as("to its own handler")
                 .contains(State.RUNNING);
+        worker.rollback();
+        assertThat(state(id).state()).as("in the same transaction").isEqualTo(State.WAITING);
 
         finish("stamp_waiting('%s', 0, " + XID + ", 1, 1, NULL, 4102444800000, 'boom')", id);
         Optional<Instant> retry = Optional.of(Instant.parse("2100-01-01T00:00:00Z"));
@@ -89,6 +91,8 @@ class OutcomesTest {
         finish("begin_external('%s', 0, " + XID + ", 1, gen_random_uuid(), 3600000)", id);
         assertThat(state(id).state()).isEqualTo(State.RUNNING);
         assertThat(state(id).cancelRequested()).isFalse();
+        stack.execute("UPDATE tailrace.internal_command SET claim_token = id, claimed_until = NULL");
+        assertThat(state(id).state()).as("while its endpoint is still working").isEqualTo(State.RUNNING);
 
         COMMANDS.requestCancel(caller, id);
         caller.commit();

@@ -24,7 +24,7 @@ class RepeatableFilesTest {
             "3234c25e6291",
             "706848ff30a1",
             "ebda943db86a",
-            "cca3efc28b23");
+            "c93d3f7ea520");
 
     @Test
     void changedFileRequiresNewRevision() {
