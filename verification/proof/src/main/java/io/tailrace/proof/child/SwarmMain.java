@@ -81,6 +81,9 @@ public final class SwarmMain {
     /** Outlasts a stall of a busy machine. A lease that its executor loses repeats a request without using an attempt. */
     private static final String LEASE = "10s";
 
+    /** Gives a request about as long as {@link #LEASE}. */
+    private static final String WEBHOOK_TIMEOUT = "1500ms";
+
     /** The period is just long enough for rows to be parked. */
     private static final String RATE = "12/7s";
 
@@ -94,7 +97,7 @@ public final class SwarmMain {
      *
      * @param fail how many attempts fail
      * @param downUntil the epoch milliseconds until which the row's dependency is unavailable
-     * @param snoozes whether the first run that reaches the dependency snoozes; the webhook ignores this
+     * @param snoozes whether the first run that reaches the dependency snoozes
      * @param workMs how long a handler takes
      */
     public record Script(int fail, long downUntil, boolean rejects, boolean snoozes, int workMs) {
@@ -186,7 +189,7 @@ public final class SwarmMain {
         TailraceConfig config = ChildSettings.read(file(common, renames)
                 .set(
                         "subscriptions." + renamed(HOOKED, renames) + ".webhook",
-                        Map.<String, Object>of("url", url, "allow-private", true)));
+                        Map.<String, Object>of("url", url, "allow-private", true, "timeout", WEBHOOK_TIMEOUT)));
         CommandExecutor executor = new CommandExecutor(config, handlers.build(), new SimpleMeterRegistry(), clock);
         executor.start();
         ParentChannel.reportHealth(executor, 20, health -> health.state().name());
@@ -243,10 +246,16 @@ public final class SwarmMain {
                         .isEmpty();
         Result result =
                 hasRecovered ? Result.success() : follow(script, row.id(), row.attempt(), row.connection(), clock);
+        return snoozeOnce(result, script, row.id(), database, clock);
+    }
+
+    /** Turns the first success of a row that snoozes into that snooze. */
+    static Result snoozeOnce(Result result, Script script, UUID id, SqlRunner database, Clock clock)
+            throws SQLException {
         if (script.snoozes() && result instanceof Result.Success) {
             // A snooze rolls the row's own transaction back.
             try (Connection outside = database.connect()) {
-                if (SqlRunner.execute(outside, SNOOZE, row.id(), script.downUntil(), row.id()) == 1) {
+                if (SqlRunner.execute(outside, SNOOZE, id, script.downUntil(), id) == 1) {
                     return Result.snooze(clock.instant().plusMillis(300));
                 }
             }

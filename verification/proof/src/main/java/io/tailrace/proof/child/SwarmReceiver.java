@@ -3,6 +3,7 @@ package io.tailrace.proof.child;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import io.tailrace.embedded.harness.SqlRunner;
+import io.tailrace.embedded.harness.Wait;
 import io.tailrace.executor.handler.PayloadUnreadable;
 import io.tailrace.executor.handler.Result;
 import io.tailrace.executor.payload.Payloads;
@@ -13,11 +14,13 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Clock;
 import java.util.List;
+import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executors;
 
 /** The service behind the swarm's webhook. It runs in the executor's JVM, so a kill ends its requests too. Thread-safe. */
-record SwarmReceiver(SqlRunner database, Clock clock) {
+record SwarmReceiver(SqlRunner database, Clock clock, Set<UUID> answeredLate) {
 
     /**
      * A kill may repeat an accepted request, and uses an attempt. A repetition without one gets a second effect. The wait lets
@@ -29,10 +32,16 @@ record SwarmReceiver(SqlRunner database, Clock clock) {
                 WHERE NOT EXISTS (SELECT FROM proof_swarm_effect e WHERE e.id = r.id AND e.attempt < r.attempt);
             SELECT pg_sleep(random() / 5)""";
 
+    /** Each lets a row wait, and none may make it a dead letter. */
+    private static final List<Integer> OUTAGES = List.of(503, 502, 404, 301);
+
+    /** A proxy's answer after this time is a timeout. */
+    private static final int LATE_MS = 5_100;
+
     /** Returns the URL, on the loopback address. */
     static String start(SqlRunner database, Clock clock) throws IOException {
         HttpServer server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
-        server.createContext("/", new SwarmReceiver(database, clock)::answer);
+        server.createContext("/", new SwarmReceiver(database, clock, ConcurrentHashMap.newKeySet())::answer);
         server.setExecutor(Executors.newCachedThreadPool());
         server.start();
         return "http://127.0.0.1:" + server.getAddress().getPort();
@@ -45,20 +54,33 @@ record SwarmReceiver(SqlRunner database, Clock clock) {
             int attempt = Integer.parseInt(request.getRequestHeaders().getFirst("tailrace-attempt"));
             SwarmMain.Script script = Payloads.read(
                     request.getRequestBody().readAllBytes(), List.of(), Payloads.DEFAULT_CODEC, SwarmMain.Script.class);
-            Result result = SwarmMain.follow(script, id, attempt, connection, clock);
+            Result result = SwarmMain.snoozeOnce(
+                    SwarmMain.follow(script, id, attempt, connection, clock), script, id, database, clock);
             if (result instanceof Result.Success) {
                 SqlRunner.execute(
                         connection, ACCEPT, request.getRequestHeaders().getFirst("ce-tenantid"), id, attempt);
             }
             request.getResponseHeaders().set("Retry-After", "1");
-            request.sendResponseHeaders(statusOf(result), -1);
+            if (result instanceof Result.Snooze) {
+                request.getResponseHeaders().set("Tailrace-Snooze", "1");
+            }
+            request.sendResponseHeaders(statusOf(result, id), -1);
         } catch (SQLException | PayloadUnreadable e) {
             throw new IOException(e);
         }
     }
 
-    private static int statusOf(Result result) {
+    private int statusOf(Result result, UUID id) {
+        int choice = Math.floorMod(id.hashCode(), OUTAGES.size());
         return result.match(
-                success -> 204, failure -> failure.retryable() ? 500 : 422, unavailable -> 503, snooze -> 503);
+                success -> 204,
+                failure -> failure.retryable() ? fail(choice == 0 && answeredLate.add(id)) : 422,
+                unavailable -> OUTAGES.get(choice),
+                snooze -> 202);
+    }
+
+    private static int fail(boolean isLate) {
+        Wait.millis(isLate ? LATE_MS : 0);
+        return isLate ? 504 : 500;
     }
 }
