@@ -13,9 +13,10 @@ x-webhook: &service
   secret: ${WEBHOOK_SECRET}
   allow-private: true # the service is in our own network
   retry-after: 1s
+  timeout: 2s # above the longest job
 
 executor:
-  # After a crash of the executor, its requests are sent again when this has passed. Keep it at or above their timeout.
+  # After a crash of the executor, its requests are sent again when this has passed and they have timed out.
   external-lease: 10s
   retry: {base: 1s}
   webhooks:

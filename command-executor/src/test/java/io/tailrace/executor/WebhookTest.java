@@ -200,7 +200,9 @@ class WebhookTest {
             for (int replies = 1; replies <= 2; replies++) {
                 assertThat(shop.repliesTo(id, replies).get(replies - 1)).containsEntry("tailrace-attempt", "0");
                 stack.execute("SELECT tailrace.apply_cancel_requests()");
-                assertThat(shop.row(id)).containsEntry("status", "PENDING");
+                assertThat(shop.count(
+                                "SELECT count(*) FROM tailrace.command_state('" + id + "') WHERE state = 'RUNNING'"))
+                        .isOne();
                 stack.execute("UPDATE tailrace.internal_command SET not_before = now()");
                 shop.dispatch(shop.replyRecordsTo(id, replies).get(replies - 1));
             }

@@ -400,7 +400,8 @@ public final class ConfigKeys {
             ExecutorConfig.EXTERNAL_LEASE,
             "How long the claim of an external handler or webhook lasts unless it is renewed, which happens"
                     + " after each third of this time. If an executor dies, the command's key waits until the lease"
-                    + " expires. A shorter lease is lost more easily, and the effect is then repeated.");
+                    + " expires. A shorter lease is lost more easily, and the effect is then repeated. A webhook's"
+                    + " lease lasts at least until its request has timed out.");
     static final ConfigKey<String> WEBHOOK_URL = add(new ConfigKey<>(
             "executor.webhooks.*.url",
             ValueType.TEXT,
@@ -413,8 +414,8 @@ public final class ConfigKeys {
             "executor.webhooks.*.timeout",
             ValueType.DURATION.between(Duration.ofMillis(100), Duration.ofHours(1)),
             Duration.ofSeconds(10),
-            "How long to wait for the status of the response. A request that takes longer uses an attempt,"
-                    + " although the endpoint may have acted on it.");
+            "How long a healthy request takes at most. After that, the endpoint counts as overloaded, and the request"
+                    + " gets one more minute, or six times the timeout if that is less. Then it uses an attempt.");
     static final ConfigKey<Duration> WEBHOOK_CONNECT_TIMEOUT = key(
             "executor.webhooks.*.connect-timeout",
             ValueType.DURATION.between(Duration.ofMillis(100), Duration.ofMinutes(1)),
@@ -431,7 +432,7 @@ public final class ConfigKeys {
             ValueType.BOOLEAN,
             false,
             "Whether the endpoint may have a private, loopback or other address that is not public. Turn it"
-                    + " on for a service in your own network, or its rows are rejected.");
+                    + " on for a service in your own network, or its rows wait.");
     static final ConfigKey<String> WEBHOOK_HEADERS = secret(
             "executor.webhooks.*.headers.*",
             ValueType.TEXT,
