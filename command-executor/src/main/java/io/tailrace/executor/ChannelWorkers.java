@@ -15,6 +15,8 @@ import io.tailrace.contract.name.Topics;
 import io.tailrace.executor.consumer.ConsumerSpec;
 import io.tailrace.executor.consumer.ExecutorConsumer;
 import io.tailrace.executor.consumer.PeerDiscovery;
+import io.tailrace.executor.endpoint.Endpoint;
+import io.tailrace.executor.handler.CommandHandler;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.limit.LimitRules;
 import io.tailrace.executor.limit.Limits;
@@ -32,6 +34,7 @@ import io.tailrace.executor.run.RawPayloadLoader;
 import io.tailrace.executor.run.RowWorker;
 import io.tailrace.executor.run.WorkerContext;
 import io.tailrace.executor.scrub.RowScrubber;
+import io.tailrace.executor.webhook.WebhookHandler;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.Deque;
@@ -118,7 +121,7 @@ final class ChannelWorkers implements AutoCloseable {
                 : WorkerCounts.of(
                         config.executor().workers(),
                         handlers.handlers().transactions().isPresent());
-        KeyedWorkerPool queues = closeOnStop(new KeyedWorkerPool(workers, handlers::isExternal));
+        KeyedWorkerPool queues = closeOnStop(new KeyedWorkerPool(workers, handlers::isExternal, name, row -> endpointOf(handlers, row)));
         workerPool = queues;
         DatabaseMonitor database =
                 closeOnStop(new DatabaseMonitor(config.source().name(), pool, channel.table(), queues, metrics));
@@ -146,6 +149,11 @@ final class ChannelWorkers implements AutoCloseable {
         pauses.start();
         RowWorker worker = new RowWorker(shared, watchdog, workers);
         queues.start(worker::run, worker::onDropped);
+    }
+
+    private static Optional<Endpoint> endpointOf(ChannelHandlers handlers, String rowName) {
+        CommandHandler handler = handlers.isCommands() ? handlers.handlers().find(rowName).orElse(null) : handlers.webhook();
+        return handler instanceof WebhookHandler webhook ? Optional.of(webhook.endpoint()) : Optional.empty();
     }
 
     /** How long the database lets a limited run go on after this process has frozen. */

@@ -30,6 +30,7 @@ import io.tailrace.executor.endpoint.Endpoints;
 import io.tailrace.executor.handler.ExternalHandler;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.inbound.Receiver;
+import io.tailrace.executor.metrics.EndpointMetrics;
 import io.tailrace.executor.metrics.HandlerMetrics;
 import io.tailrace.executor.run.Channel;
 import io.tailrace.executor.run.ChannelHandlers;
@@ -201,6 +202,7 @@ public final class ExecutorPart implements Part {
         WebhookSettings.ofSubscriptions(config)
                 .forEach((name, webhook) ->
                         webhooks.put(name, WebhookHandler.ofSubscription(name, webhook, handlers, endpoints, clock)));
+        endpoints.all().forEach(each -> EndpointMetrics.register(registry, config.source().name(), each));
         ExecutorChecks.requireConfigured(config, handlers);
         ExecutorChecks.warnings(config).forEach(warning -> LOG.warn("The webhook {}", warning));
         DeclaredSchedules.requireStorable(config, handlers);

@@ -1,7 +1,24 @@
 package io.tailrace.executor.endpoint;
 
-/** The HTTP server behind one or more webhooks. It learns what becomes of each request. Thread-safe. */
+import io.tailrace.contract.name.BoundedCache;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.function.LongSupplier;
+
+/**
+ * The HTTP server behind one or more webhooks. It learns what becomes of each request, and gives a row a place in its
+ * {@link Window} before the row is claimed.
+ *
+ * <p>Thread-safe. Channels call it under their own locks, so it never takes one of those.
+ */
 public final class Endpoint {
+
+    /** A pattern can match any number of names. */
+    private static final int MAX_NAMES = 10_000;
+
+    /** Requests that are sent within this time of each other may reach the server in either order. */
+    private static final long SAME_TIME = Duration.ofMillis(100).toNanos();
 
     /** What a request tells about the server, whatever it means for its row. */
     public enum Outcome {
@@ -17,27 +34,62 @@ public final class Endpoint {
         UNREACHABLE
     }
 
+    /** The rows of a name that can have a place. */
+    public enum Offer {
+        ANY_ROW,
+        /** Those of a tenant with nothing running, which get a spare place. */
+        IDLE_FLOW,
+        NONE
+    }
+
+    /**
+     * A channel that sends requests.
+     *
+     * @param channel {@code commands}, or the name of a subscription
+     * @param wake makes the channel ask for a place again. It must neither block nor take the channel's lock
+     */
+    public record Sender(String channel, Runnable wake) {}
+
     /** One request. Only the thread that sends it uses it. */
     public final class Request {
 
+        private final Pace pace;
+        private final long sentAt = nanoTime.getAsLong();
+        private final int generation = window.generation();
         private boolean hasEnded;
 
-        private Request() {}
+        private Request(Pace pace) {
+            this.pace = pace;
+        }
 
         /** Call it as soon as the outcome is known, because its time counts. Only the first call has an effect. */
         public void end(Outcome outcome) {
             if (!hasEnded) {
                 hasEnded = true;
-                onEnd(outcome);
+                onEnd(this, outcome);
             }
         }
     }
 
-    private final String origin;
-    private long accepted;
+    private record Name(String channel, String name) {}
 
-    Endpoint(String origin) {
+    private final String origin;
+    private final LongSupplier nanoTime;
+    private final BoundedCache<Name, Pace> paces = new BoundedCache<>(MAX_NAMES);
+    private final Window window = new Window();
+    private final Places places = new Places();
+    private final WaitingChannels waiting;
+
+    /** Oldest first. */
+    private final Deque<Request> unanswered = new ArrayDeque<>();
+
+    private long accepted;
+    private int running;
+
+    Endpoint(String origin, LongSupplier nanoTime) {
         this.origin = origin;
+        this.nanoTime = nanoTime;
+        this.waiting = new WaitingChannels(origin, nanoTime.getAsLong());
     }
 
     /** Returns the scheme, host and port, which hold no secret. */
@@ -45,13 +97,89 @@ public final class Endpoint {
         return origin;
     }
 
+    /** Asks for a place for a waiting row. A channel that gets none must ask again every 50 ms to keep its turn. */
+    public synchronized Offer offer(Sender sender, String name) {
+        long now = nanoTime.getAsLong();
+        Sender first = waiting.first(now);
+        if (places.used(now) < window.size() && (first == null || first.equals(sender))) {
+            // Also if it takes no place after all, because it would keep the others waiting.
+            waiting.remove(sender);
+            return Offer.ANY_ROW;
+        }
+        Offer offer = places.beyondWindow(paceOf(sender.channel(), name), now);
+        if (offer != Offer.ANY_ROW) {
+            waiting.add(sender, window.size(), now);
+            if (places.used(now) >= window.size()) {
+                window.onRefusal();
+            }
+        }
+        return offer;
+    }
+
+    /** Takes the place of an offer. Returns the action that frees it, which must run once. */
+    public synchronized Runnable take(Sender sender, String name, Offer offer) {
+        long now = nanoTime.getAsLong();
+        Places.Place place = places.take(paceOf(sender.channel(), name), offer == Offer.IDLE_FLOW, now);
+        running++;
+        wakeNext(sender, now);
+        return () -> free(sender, place);
+    }
+
+    private synchronized void free(Sender sender, Places.Place place) {
+        long now = nanoTime.getAsLong();
+        places.free(place);
+        running--;
+        waiting.review(running == 0, now);
+        wakeNext(sender, now);
+    }
+
+    /** The caller asks again by itself. */
+    private void wakeNext(Sender caller, long now) {
+        Sender first = waiting.first(now);
+        if (first != null && !first.equals(caller) && places.used(now) < window.size()) {
+            first.wake().run();
+        }
+    }
+
     /**
      * Call it just before a request is sent. A request that tells nothing, such as an interrupted one, need not be ended.
      *
+     * @param channel {@code commands}, or the name of a subscription
      * @param name the row's name
      */
-    public Request begin(String name) {
-        return new Request();
+    public synchronized Request begin(String channel, String name) {
+        Request request = new Request(paceOf(channel, name));
+        unanswered.addLast(request);
+        while (request.sentAt - unanswered.getFirst().sentAt > Places.STAY) {
+            unanswered.removeFirst();
+        }
+        return request;
+    }
+
+    private synchronized void onEnd(Request request, Outcome outcome) {
+        unanswered.remove(request);
+        boolean isOfRound = request.generation == window.generation();
+        if (outcome == Outcome.ACCEPTED) {
+            accepted++;
+            long nanos = nanoTime.getAsLong() - request.sentAt;
+            if (isOfRound) {
+                window.onAccepted(request.pace, nanos, overtakenBy(request));
+            }
+            request.pace.record(nanos);
+        } else if (isOfRound && outcome != Outcome.ANSWERED) {
+            // The time of an error tells nothing, because the work may not have been done.
+            window.onOverload();
+        }
+    }
+
+    private int overtakenBy(Request request) {
+        return (int) unanswered.stream()
+                .takeWhile(other -> request.sentAt - other.sentAt > SAME_TIME)
+                .count();
+    }
+
+    private Pace paceOf(String channel, String name) {
+        return paces.get(new Name(channel, name), any -> new Pace());
     }
 
     /** Returns how many requests the server has accepted from this executor, for any webhook. */
@@ -59,9 +187,18 @@ public final class Endpoint {
         return accepted;
     }
 
-    private synchronized void onEnd(Outcome outcome) {
-        if (outcome == Outcome.ACCEPTED) {
-            accepted++;
-        }
+    /** Returns the number of places. */
+    public synchronized int window() {
+        return window.size();
+    }
+
+    /** Returns how many rows have a turn. Quick and very long ones make that more than the window. */
+    public synchronized int running() {
+        return running;
+    }
+
+    /** Returns whether rows wait for a place. */
+    public synchronized boolean hasWaitingRows() {
+        return waiting.first(nanoTime.getAsLong()) != null;
     }
 }

@@ -1,6 +1,7 @@
 package io.tailrace.executor.queue;
 
 import io.tailrace.contract.Daemons;
+import io.tailrace.executor.endpoint.Endpoint;
 import io.tailrace.executor.queue.ReadyKeys.Turn;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -15,6 +16,7 @@ import java.util.Set;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
@@ -44,7 +46,7 @@ public final class KeyedWorkerPool implements AutoCloseable {
     /** Counts from the arrival of a flow's first row, so that the waits of several partitions do not add up. */
     private static final Duration ISOLATION_TIMEOUT = Duration.ofSeconds(10);
 
-    /** While keys wait, the scheduler is asked this often whether a run has become slow or a hold has ended. */
+    /** While keys wait, the scheduler is asked this often whether a run has become slow or a hold has ended. That also keeps the channel's turn at an endpoint. */
     private static final Duration RECHECK_INTERVAL = ReadyKeys.SLOW_RUN.dividedBy(2);
 
     private final Map<KeyQueue.Id, KeyQueue> queues = new HashMap<>();
@@ -64,13 +66,21 @@ public final class KeyedWorkerPool implements AutoCloseable {
      * Accepts rows at once, but runs none until {@link #start}.
      *
      * @param isExternal tests whether a name has an external handler
+     * @param channel {@code commands}, or the name of a subscription
+     * @param endpointOf returns empty for a name without a webhook
      */
+    public KeyedWorkerPool(WorkerCounts workers, Predicate<String> isExternal, String channel, Function<String, Optional<Endpoint>> endpointOf) {
+        this.scheduler = new Scheduler(workers, isExternal, new EndpointGate(new Endpoint.Sender(channel, this::wake), endpointOf));
+        this.isolationTimeout = ISOLATION_TIMEOUT;
+    }
+
+    /** Creates a pool without webhooks. */
     public KeyedWorkerPool(WorkerCounts workers, Predicate<String> isExternal) {
         this(workers, isExternal, ISOLATION_TIMEOUT);
     }
 
     KeyedWorkerPool(WorkerCounts workers, Predicate<String> isExternal, Duration isolationTimeout) {
-        this.scheduler = new Scheduler(workers, isExternal);
+        this.scheduler = new Scheduler(workers, isExternal, EndpointGate.withoutEndpoints());
         this.isolationTimeout = isolationTimeout;
     }
 
@@ -380,6 +390,15 @@ public final class KeyedWorkerPool implements AutoCloseable {
     /** Makes a change under the lock after a delay, and starts the keys that can run then. */
     private void later(Duration delay, Runnable change) {
         var unused = timer.schedule(() -> changeAndDispatch(change), delay.toNanos(), TimeUnit.NANOSECONDS);
+    }
+
+    /** Another channel calls this under its own lock, so the timer takes this one. */
+    private void wake() {
+        try {
+            later(Duration.ZERO, () -> {});
+        } catch (RejectedExecutionException closed) {
+            LOG.trace("A closed pool was offered a place at an endpoint");
+        }
     }
 
     private synchronized void changeAndDispatch(Runnable change) {

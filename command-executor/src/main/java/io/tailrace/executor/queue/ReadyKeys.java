@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -70,8 +71,13 @@ final class ReadyKeys {
     record LineId(Flow flow, Kind kind) {}
 
     private static final class Name extends FairQueue.Member {
+        private final String text;
         private final FairQueue<Line> waiting = new FairQueue<>();
         private int lines;
+
+        private Name(String text) {
+            this.text = text;
+        }
     }
 
     /** A key's time with a worker. */
@@ -111,7 +117,7 @@ final class ReadyKeys {
     /** @param keepsPlace whether the key goes to the front of its line, because it could not use its turn */
     Line add(KeyQueue queue, Kind kind, boolean keepsPlace) {
         Line line = lines.computeIfAbsent(new LineId(queue.flow(), kind), id -> {
-            Name name = names.computeIfAbsent(id.flow().name(), any -> new Name());
+            Name name = names.computeIfAbsent(id.flow().name(), Name::new);
             name.lines++;
             return new Line(id, name);
         });
@@ -124,19 +130,24 @@ final class ReadyKeys {
         return line;
     }
 
-    /** Starts the next turn. Returns null if no key that may start has a free worker. */
+    /**
+     * Starts the next turn. Returns null if no key that may start has a free worker.
+     *
+     * @param roomOfName restricts a name further. It is asked only about names that have a free worker
+     */
     @Nullable
-    Turn next(long now, Predicate<Line> mayStart) {
+    Turn next(long now, Function<String, Room> roomOfName, Predicate<Line> mayStart) {
         boolean hasSlowRun = !running.isEmpty() && running.iterator().next().isSlow(now);
         for (Name name : waiting) {
-            Room room = capacity.room(running.size(), name.running(), hasSlowRun);
+            Room workers = capacity.room(running.size(), name.running(), hasSlowRun);
+            Room room = workers == Room.NONE ? workers : workers.and(roomOfName.apply(name.text));
             if (room == Room.NONE) {
                 continue;
             }
             for (Line line : name.waiting) {
                 if ((room == Room.ANY || isIdle(line) || (room == Room.IDLE_OR_QUICK_LINE && line.isQuick))
                         && mayStart.test(line)) {
-                    return start(line, room != Room.ANY, now);
+                    return start(line, workers != Room.ANY, now);
                 }
             }
         }

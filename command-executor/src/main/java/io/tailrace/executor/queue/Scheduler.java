@@ -3,6 +3,7 @@ package io.tailrace.executor.queue;
 import io.tailrace.executor.queue.ReadyKeys.Kind;
 import io.tailrace.executor.queue.ReadyKeys.Reservation;
 import io.tailrace.executor.queue.ReadyKeys.Turn;
+import io.tailrace.executor.queue.WorkerCounts.Room;
 import java.util.HashSet;
 import java.util.List;
 import java.util.OptionalLong;
@@ -32,10 +33,12 @@ final class Scheduler {
     private final ReadyKeys transactional;
     private final ReadyKeys external;
     private final CrashIsolation isolation;
+    private final EndpointGate gate;
     private OptionalLong holdEnd = OptionalLong.empty();
 
     /** @param isExternal tests whether a name has an external handler */
-    Scheduler(WorkerCounts workers, Predicate<String> isExternal) {
+    Scheduler(WorkerCounts workers, Predicate<String> isExternal, EndpointGate gate) {
+        this.gate = gate;
         this.isExternal = isExternal;
         this.transactional = new ReadyKeys(workers::forTransactional, suspended);
         this.external = new ReadyKeys(workers::forExternal, suspended);
@@ -70,9 +73,12 @@ final class Scheduler {
         if (holdEnd.isPresent() && now - holdEnd.getAsLong() >= 0) {
             hold(Set.of(), now);
         }
-        Turn turn = transactional.next(now, line -> isolation.mayStart(line, now));
+        Turn turn = transactional.next(now, any -> Room.ANY, line -> isolation.mayStart(line, now));
         if (turn == null) {
-            turn = external.next(now, any -> true);
+            turn = external.next(now, gate::room, any -> true);
+            if (turn != null) {
+                gate.onStarted(turn);
+            }
         }
         if (turn != null) {
             isolation.onStarted(turn);
@@ -85,6 +91,7 @@ final class Scheduler {
 
     /** @param isReady whether the key has a row that could run at once */
     void finish(Turn turn, boolean isReady, long now) {
+        gate.onFinished(turn);
         if (isolation.onFinished(turn)) {
             transactional
                     .remove(turn.line().id::equals, queue -> !isolation.suspects(queue))

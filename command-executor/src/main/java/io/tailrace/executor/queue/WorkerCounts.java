@@ -16,14 +16,18 @@ public record WorkerCounts(int regular, int spare, int external, boolean hasOneR
     /** Bounds the threads, if many receivers hang at once. */
     private static final int BUSY_EXTERNAL_NAMES = 32;
 
-    /** The rows for which a worker is free. */
+    /** The rows for which a worker is free, from the most to the fewest. */
     enum Room {
         ANY,
         /** Those of an idle line, or of one whose runs are quick. */
         IDLE_OR_QUICK_LINE,
         /** Those of a {@linkplain ReadyKeys.Line line} with nothing running. */
         IDLE_LINE,
-        NONE
+        NONE;
+
+        Room and(Room other) {
+            return compareTo(other) > 0 ? this : other;
+        }
     }
 
     /**

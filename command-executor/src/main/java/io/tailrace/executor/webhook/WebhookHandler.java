@@ -151,7 +151,7 @@ public final class WebhookHandler implements RemoteHandler {
     @Override
     public Result call(ExternalContext context) throws InterruptedException, RequestFailed {
         WebhookContext row = (WebhookContext) context;
-        Endpoint.Request request = endpoint.begin(row.name());
+        Endpoint.Request request = endpoint.begin(row.channelName(), row.name());
         try {
             return policy.onAnswer(row, request, postInSpan(row, () -> policy.onOverdue(row, request)));
         } catch (WebhookClient.NonPublicAddressException e) {

@@ -1,0 +1,154 @@
+package io.tailrace.executor.queue;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tailrace.executor.endpoint.Endpoint;
+import io.tailrace.executor.queue.SimulatedEndpoint.Channel;
+import io.tailrace.executor.queue.SimulatedEndpoint.Jobs;
+import io.tailrace.testkit.TestSeed;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.LongSupplier;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests the window against small and large servers. All times are simulated, in milliseconds. */
+class EndpointWindowTest {
+
+    private static final long TEN_MINUTES = 600_000;
+    private static final long HOUR = 3_600_000;
+    private static final Flow EVENTS = new Flow("sales.placed", null);
+
+    private final Random random = new Random(TestSeed.get());
+    private final List<SimulatedEndpoint> servers = new ArrayList<>();
+
+    @AfterEach
+    void close() {
+        servers.forEach(SimulatedEndpoint::close);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"3, 10000", "30, 10000", "3, 600000"})
+    void backlogLetsAVisitorOfThreeWorkersWaitForOneJob(int names, long timeout) {
+        SimulatedEndpoint shop = server(3, timeout);
+        shop.commands(shop.executor()).add(90, names, about(2_000));
+
+        assertThat(shop.finish()).isLessThan(75_000);
+        assertThat(shop.longestQueue).isLessThan(2_500);
+    }
+
+    @Test
+    void jobsOfHalfAMinuteQueueBehindOnlyOneOther() {
+        SimulatedEndpoint shop = server(3, TEN_MINUTES);
+        shop.commands(shop.executor()).add(60, 1, about(40_000));
+        shop.finish();
+
+        assertThat(shop.longestQueue).isLessThan(45_000);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {2, 3})
+    void executorsDoNotLengthenEachOthersQueues(int executors) {
+        SimulatedEndpoint shop = server(3, TEN_MINUTES);
+        IntStream.range(0, executors).forEach(any -> shop.commands(shop.executor()).add(600, 3, about(2_000)));
+        shop.finish();
+
+        assertThat(shop.longestRequest).isLessThan(10_500);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {5, 100})
+    void quickRequestsDoNotOpenTheWindowForSlowOnes(int quick) {
+        SimulatedEndpoint shop = server(3, 10_000);
+        Endpoint executor = shop.executor();
+        shop.finish(shop.subscription(executor).add(1_000, EVENTS, about(quick)));
+        shop.commands(executor).add(90, 3, about(2_000));
+        shop.finish();
+
+        assertThat(shop.longestQueue).isLessThan(4_500);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"5, 5", "300, 300", "1900, 2100", "39000, 41000", "1000, 40000", "10, 4000"})
+    void largeServerGetsNearlyAsMuchAsTheWorkersCanSend(int shortest, int longest) {
+        LongSupplier work = () -> random.nextInt(shortest, longest + 1);
+        SimulatedEndpoint large = server(200, TEN_MINUTES);
+        large.commands(large.executor()).add(1_500, 3, work);
+        long withAll24Workers = 1_500L * ((shortest + longest) / 2 + 4) / 24;
+
+        assertThat(large.finish()).isLessThan(withAll24Workers * 14 / 10);
+        assertThat(large.mostRunning).isEqualTo(24);
+    }
+
+    @Test
+    void windowGrowsAgainAfterTheWorkHasBecomeSlower() {
+        SimulatedEndpoint large = server(200, 10_000);
+        Endpoint executor = large.executor();
+        AtomicInteger sent = new AtomicInteger();
+        large.commands(executor).add(600, 3, () -> sent.incrementAndGet() < 100 ? 1_000 : 5_000);
+        large.finish();
+
+        assertThat(executor.window()).isGreaterThanOrEqualTo(24);
+    }
+
+    @Test
+    void jobsOfAnHourRunSideBySide() {
+        SimulatedEndpoint large = server(200, 2 * HOUR);
+        large.commands(large.executor()).add(8, 1, () -> HOUR);
+
+        assertThat(large.finish()).isLessThan(HOUR + 200_000);
+    }
+
+    /** The rows that hang take the window first. */
+    @ParameterizedTest
+    @CsvSource({"report, 1, 20", "report, 1, 2000", "report, 50, 2000", "ship, 1, 20", "ship, 1, 2000"})
+    void nameOrTenantThatHangsLeavesRoomForOthers(String hanging, int tenants, int work) {
+        SimulatedEndpoint large = server(200, 10_000);
+        Channel commands = large.commands(large.executor());
+        IntStream.range(0, tenants).forEach(each -> commands.add(100 / tenants, new Flow(hanging, "t" + each), () -> HOUR));
+        large.pass(1_000);
+        Jobs others = commands.add(10, new Flow("ship", "small"), about(work));
+
+        assertThat(large.finish(others)).isLessThan(20_000 + 10L * work);
+    }
+
+    @Test
+    void quickRequestsPassAFullWindow() {
+        SimulatedEndpoint shop = server(3, TEN_MINUTES);
+        Endpoint executor = shop.executor();
+        Channel events = shop.subscription(executor);
+        shop.finish(events.add(1, EVENTS, about(20)));
+        shop.commands(executor).add(10, 1, about(30_000));
+        shop.pass(100);
+
+        assertThat(shop.finish(events.add(10, EVENTS, about(20)))).isLessThan(1_000);
+    }
+
+    @Test
+    void channelsTakeTurns() {
+        SimulatedEndpoint shop = server(1, TEN_MINUTES);
+        Endpoint executor = shop.executor();
+        Jobs commands = shop.commands(executor).add(200, 3, about(1_500));
+        shop.pass(10_000);
+        int before = commands.left;
+        shop.finish(shop.subscription(executor).add(40, EVENTS, about(1_500)));
+
+        assertThat(before - commands.left).isBetween(30, 50);
+    }
+
+    private SimulatedEndpoint server(int workers, long timeout) {
+        SimulatedEndpoint server = new SimulatedEndpoint(workers, timeout);
+        servers.add(server);
+        return server;
+    }
+
+    private LongSupplier about(long millis) {
+        return () -> Math.round(millis * random.nextDouble(0.97, 1.03));
+    }
+}

@@ -1,0 +1,204 @@
+package io.tailrace.executor.queue;
+
+import io.tailrace.executor.endpoint.Endpoint;
+import io.tailrace.executor.endpoint.Endpoint.Outcome;
+import io.tailrace.executor.endpoint.Endpoints;
+import io.tailrace.executor.queue.ReadyKeys.Turn;
+import java.net.URI;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.PriorityQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+
+/**
+ * A web server whose workers take requests from one queue, and the real schedulers of the channels that send them. Times
+ * are simulated, in milliseconds.
+ */
+final class SimulatedEndpoint implements AutoCloseable {
+
+    /** What a claim or a stamp takes. */
+    private static final long TRANSACTION = 2;
+
+    /** Longer than that of a real pool, to save time. */
+    private static final long RECHECK = 240;
+
+    /** The rows that were added together. */
+    static final class Jobs {
+        private final LongSupplier work;
+        int left;
+
+        private Jobs(int count, LongSupplier work) {
+            this.left = count;
+            this.work = work;
+        }
+    }
+
+    private record Event(long at, long order, Runnable action) {}
+
+    /** The longest that a request, or a visitor of the application, has waited for a worker. */
+    long longestQueue;
+
+    long longestRequest;
+    int mostRunning;
+
+    private final PriorityQueue<Event> events =
+            new PriorityQueue<>(Comparator.comparingLong(Event::at).thenComparingLong(Event::order));
+
+    /** When each worker becomes free. */
+    private final PriorityQueue<Long> workers;
+
+    /** Only lends its lock to the queues. */
+    private final KeyedWorkerPool owner = new KeyedWorkerPool(WorkerCounts.of(1, false), name -> false);
+
+    private final PartitionAssignment partition = SimulatedWorkers.partition(0);
+    private final Map<RowTask, Jobs> rows = new HashMap<>();
+    private final List<Jobs> all = new ArrayList<>();
+    private final long timeout;
+    private long now;
+    private long sequence;
+    private int running;
+
+    SimulatedEndpoint(int workers, long timeout) {
+        this.timeout = timeout;
+        this.workers = new PriorityQueue<>(Collections.nCopies(workers, 0L));
+    }
+
+    /** Returns what one more executor knows of the server. */
+    Endpoint executor() {
+        return new Endpoints(this::nanos).of(URI.create("http://shop.invalid"));
+    }
+
+    Channel commands(Endpoint executor) {
+        return new Channel("commands", WorkerCounts.of(8, false), executor);
+    }
+
+    Channel subscription(Endpoint executor) {
+        return new Channel("crm", WorkerCounts.ofOneReceiver(4), executor);
+    }
+
+    final class Channel {
+        private final String name;
+        private final Endpoint endpoint;
+        private final Scheduler scheduler;
+        private boolean isRecheckDue;
+
+        private Channel(String name, WorkerCounts counts, Endpoint endpoint) {
+            this.name = name;
+            this.endpoint = endpoint;
+            Endpoint.Sender sender = new Endpoint.Sender(name, () -> after(0, this::dispatch));
+            this.scheduler = new Scheduler(
+                    counts, any -> true, new EndpointGate(sender, any -> Optional.of(endpoint)));
+        }
+
+        /** Adds rows without a key, spread over so many names. */
+        Jobs add(int count, int names, LongSupplier work) {
+            Jobs jobs = new Jobs(count, work);
+            for (int i = 0; i < count; i++) {
+                add(new Flow("job" + i % names, null), jobs);
+            }
+            return begin(jobs);
+        }
+
+        Jobs add(int count, Flow flow, LongSupplier work) {
+            Jobs jobs = new Jobs(count, work);
+            for (int i = 0; i < count; i++) {
+                add(flow, jobs);
+            }
+            return begin(jobs);
+        }
+
+        private void add(Flow flow, Jobs jobs) {
+            long offset = sequence++;
+            RowTask task = new RowTask(SimulatedWorkers.record(partition, offset, flow, false), partition, owner);
+            KeyQueue queue = new KeyQueue(new KeyQueue.Id(partition, offset), owner);
+            queue.putLast(task);
+            rows.put(task, jobs);
+            scheduler.addNew(queue);
+        }
+
+        private Jobs begin(Jobs jobs) {
+            all.add(jobs);
+            after(0, this::dispatch);
+            return jobs;
+        }
+
+        private void dispatch() {
+            for (Turn next = scheduler.next(nanos()); next != null; next = scheduler.next(nanos())) {
+                Turn turn = next;
+                mostRunning = Math.max(mostRunning, ++running);
+                after(TRANSACTION, () -> send(turn));
+            }
+            if (!isRecheckDue && scheduler.hasWaiting()) {
+                isRecheckDue = true;
+                after(RECHECK, () -> {
+                    isRecheckDue = false;
+                    dispatch();
+                });
+            }
+        }
+
+        /** Like a webhook, it waits for another minute after its timeout. A row is sent only once. */
+        private void send(Turn turn) {
+            Jobs jobs = Objects.requireNonNull(rows.remove(turn.head()));
+            Endpoint.Request request = endpoint.begin(name, turn.head().flow().name());
+            long queued = Math.max(0, workers.remove() - now);
+            long time = queued + jobs.work.getAsLong();
+            workers.add(now + time);
+            longestQueue = Math.max(longestQueue, queued);
+            longestRequest = Math.max(longestRequest, time);
+            after(Math.min(time, timeout), () -> request.end(time > timeout ? Outcome.TIMED_OUT : Outcome.ACCEPTED));
+            after(Math.min(time, timeout + 60_000) + TRANSACTION, () -> {
+                running--;
+                jobs.left--;
+                turn.head().finish();
+                turn.queue().release();
+                scheduler.finish(turn, false, nanos());
+                dispatch();
+            });
+        }
+    }
+
+    /** Returns how long it took until all rows had finished. */
+    long finish() {
+        long start = now;
+        all.forEach(this::finish);
+        return now - start;
+    }
+
+    /** Returns how long it took until these rows had finished. */
+    long finish(Jobs jobs) {
+        long start = now;
+        while (jobs.left > 0) {
+            Event event = events.remove();
+            now = event.at();
+            event.action().run();
+        }
+        return now - start;
+    }
+
+    void pass(long millis) {
+        Jobs timer = new Jobs(1, () -> 0);
+        after(millis, () -> timer.left--);
+        finish(timer);
+    }
+
+    private void after(long millis, Runnable action) {
+        events.add(new Event(now + millis, sequence++, action));
+    }
+
+    private long nanos() {
+        return TimeUnit.MILLISECONDS.toNanos(now);
+    }
+
+    @Override
+    public void close() {
+        owner.close();
+    }
+}
