@@ -121,7 +121,8 @@ final class ChannelWorkers implements AutoCloseable {
                 : WorkerCounts.of(
                         config.executor().workers(),
                         handlers.handlers().transactions().isPresent());
-        KeyedWorkerPool queues = closeOnStop(new KeyedWorkerPool(workers, handlers::isExternal, name, row -> endpointOf(handlers, row)));
+        KeyedWorkerPool queues =
+                closeOnStop(new KeyedWorkerPool(workers, handlers::isExternal, name, row -> endpointOf(handlers, row)));
         workerPool = queues;
         DatabaseMonitor database =
                 closeOnStop(new DatabaseMonitor(config.source().name(), pool, channel.table(), queues, metrics));
@@ -152,7 +153,8 @@ final class ChannelWorkers implements AutoCloseable {
     }
 
     private static Optional<Endpoint> endpointOf(ChannelHandlers handlers, String rowName) {
-        CommandHandler handler = handlers.isCommands() ? handlers.handlers().find(rowName).orElse(null) : handlers.webhook();
+        CommandHandler handler =
+                handlers.isCommands() ? handlers.handlers().find(rowName).orElse(null) : handlers.webhook();
         return handler instanceof WebhookHandler webhook ? Optional.of(webhook.endpoint()) : Optional.empty();
     }
 

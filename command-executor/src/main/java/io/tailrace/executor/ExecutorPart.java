@@ -202,7 +202,10 @@ public final class ExecutorPart implements Part {
         WebhookSettings.ofSubscriptions(config)
                 .forEach((name, webhook) ->
                         webhooks.put(name, WebhookHandler.ofSubscription(name, webhook, handlers, endpoints, clock)));
-        endpoints.all().forEach(each -> EndpointMetrics.register(registry, config.source().name(), each));
+        endpoints
+                .all()
+                .forEach(each ->
+                        EndpointMetrics.register(registry, config.source().name(), each));
         ExecutorChecks.requireConfigured(config, handlers);
         ExecutorChecks.warnings(config).forEach(warning -> LOG.warn("The webhook {}", warning));
         DeclaredSchedules.requireStorable(config, handlers);

@@ -43,7 +43,7 @@ final class Pace {
         average += (nanos - average) / answers;
         usual = answers <= FIRST_ANSWERS ? average : answers < AVERAGED_ANSWERS ? usual : Math.min(usual, average);
         // Falls slowly, or one quick answer would let a burst of slow requests in.
-        recent = Math.min(WHOLE_PLACE, Math.max(nanos, recent * 0.75));
+        recent = Math.max((double) Math.min(nanos, WHOLE_PLACE), recent * 0.75);
     }
 
     /** Takes the usual time from the next answers. */

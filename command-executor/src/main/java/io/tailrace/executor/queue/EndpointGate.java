@@ -32,7 +32,10 @@ final class EndpointGate {
     }
 
     Room room(String name) {
-        lastOffer = endpointOf.apply(name).map(endpoint -> endpoint.offer(sender, name)).orElse(Offer.ANY_ROW);
+        lastOffer = endpointOf
+                .apply(name)
+                .map(endpoint -> endpoint.offer(sender, name))
+                .orElse(Offer.ANY_ROW);
         return switch (lastOffer) {
             case ANY_ROW -> Room.ANY;
             case IDLE_FLOW -> Room.IDLE_LINE;

@@ -69,8 +69,13 @@ public final class KeyedWorkerPool implements AutoCloseable {
      * @param channel {@code commands}, or the name of a subscription
      * @param endpointOf returns empty for a name without a webhook
      */
-    public KeyedWorkerPool(WorkerCounts workers, Predicate<String> isExternal, String channel, Function<String, Optional<Endpoint>> endpointOf) {
-        this.scheduler = new Scheduler(workers, isExternal, new EndpointGate(new Endpoint.Sender(channel, this::wake), endpointOf));
+    public KeyedWorkerPool(
+            WorkerCounts workers,
+            Predicate<String> isExternal,
+            String channel,
+            Function<String, Optional<Endpoint>> endpointOf) {
+        this.scheduler = new Scheduler(
+                workers, isExternal, new EndpointGate(new Endpoint.Sender(channel, this::wake), endpointOf));
         this.isolationTimeout = ISOLATION_TIMEOUT;
     }
 

@@ -6,10 +6,12 @@ import io.micrometer.core.instrument.MockClock;
 import io.micrometer.core.instrument.simple.SimpleConfig;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tailrace.contract.record.RecordKind;
+import io.tailrace.executor.endpoint.Endpoints;
 import io.tailrace.executor.metrics.ExecutorMetrics.BackoffReason;
 import io.tailrace.executor.metrics.ExecutorMetrics.Outcome;
 import io.tailrace.testkit.MetricsReference;
 import io.tailrace.testkit.ReleasedSurface;
+import java.net.URI;
 import java.time.Duration;
 import java.util.Map;
 import java.util.OptionalLong;
@@ -78,6 +80,18 @@ class MetricNamesTest {
         assertThat(age.value()).isBetween(3600.0, 3660.0);
         metrics.oldestUnfinishedNanos(OptionalLong.empty());
         assertThat(age.value()).isZero();
+    }
+
+    @Test
+    void theReferenceListsTheMetricsOfAnEndpoint() throws Exception {
+        SimpleMeterRegistry registry = new SimpleMeterRegistry();
+        EndpointMetrics.register(
+                registry, "shop", new Endpoints().of(URI.create("HTTPS://Shop.invalid/secret?token=1")));
+
+        MetricsReference.assertListed("Endpoints", registry);
+        assertThat(registry.getMeters())
+                .extracting(meter -> meter.getId().getTag("endpoint"))
+                .containsOnly("https://shop.invalid:443");
     }
 
     @Test

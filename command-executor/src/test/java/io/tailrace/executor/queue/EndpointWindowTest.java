@@ -56,7 +56,8 @@ class EndpointWindowTest {
     @ValueSource(ints = {2, 3})
     void executorsDoNotLengthenEachOthersQueues(int executors) {
         SimulatedEndpoint shop = server(3, TEN_MINUTES);
-        IntStream.range(0, executors).forEach(any -> shop.commands(shop.executor()).add(600, 3, about(2_000)));
+        IntStream.range(0, executors)
+                .forEach(any -> shop.commands(shop.executor()).add(600, 3, about(2_000)));
         shop.finish();
 
         assertThat(shop.longestRequest).isLessThan(10_500);
@@ -111,7 +112,8 @@ class EndpointWindowTest {
     void nameOrTenantThatHangsLeavesRoomForOthers(String hanging, int tenants, int work) {
         SimulatedEndpoint large = server(200, 10_000);
         Channel commands = large.commands(large.executor());
-        IntStream.range(0, tenants).forEach(each -> commands.add(100 / tenants, new Flow(hanging, "t" + each), () -> HOUR));
+        IntStream.range(0, tenants)
+                .forEach(each -> commands.add(100 / tenants, new Flow(hanging, "t" + each), () -> HOUR));
         large.pass(1_000);
         Jobs others = commands.add(10, new Flow("ship", "small"), about(work));
 

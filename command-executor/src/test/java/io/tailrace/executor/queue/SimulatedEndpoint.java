@@ -93,8 +93,7 @@ final class SimulatedEndpoint implements AutoCloseable {
             this.name = name;
             this.endpoint = endpoint;
             Endpoint.Sender sender = new Endpoint.Sender(name, () -> after(0, this::dispatch));
-            this.scheduler = new Scheduler(
-                    counts, any -> true, new EndpointGate(sender, any -> Optional.of(endpoint)));
+            this.scheduler = new Scheduler(counts, any -> true, new EndpointGate(sender, any -> Optional.of(endpoint)));
         }
 
         /** Adds rows without a key, spread over so many names. */
