@@ -76,7 +76,8 @@ class SharedEndpointTest {
     private static TailraceConfig config(ExecutorFixture shop, StubHttpServer application) {
         Stack stack = shop.stack;
         Map<String, String> jobs = Map.of("url", application.url(), "allow-private", "true", "timeout", "10m");
-        Map<String, String> events = Map.of("url", application.url() + "&for=crm", "allow-private", "true", "timeout", "10m");
+        Map<String, String> events =
+                Map.of("url", application.url() + "&for=crm", "allow-private", "true", "timeout", "10m");
         return ConfigReader.readOrThrow(Map.of(
                 "namespace", stack.namespace(),
                 "source",

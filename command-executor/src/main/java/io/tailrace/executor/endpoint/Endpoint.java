@@ -62,12 +62,12 @@ public final class Endpoint {
             this.pace = pace;
         }
 
-        /** Call it as soon as the outcome is known, because its time counts. Only the first call has an effect. */
+        /**
+         * Call it as soon as the outcome is known, because its time counts. Only the first call affects the window, but a
+         * request can still be accepted after it has timed out.
+         */
         public void end(Outcome outcome) {
-            if (!hasEnded) {
-                hasEnded = true;
-                onEnd(this, outcome);
-            }
+            onEnd(this, outcome);
         }
     }
 
@@ -157,10 +157,14 @@ public final class Endpoint {
     }
 
     private synchronized void onEnd(Request request, Outcome outcome) {
+        accepted += outcome == Outcome.ACCEPTED ? 1 : 0;
+        if (request.hasEnded) {
+            return;
+        }
+        request.hasEnded = true;
         unanswered.remove(request);
         boolean isOfRound = request.generation == window.generation();
         if (outcome == Outcome.ACCEPTED) {
-            accepted++;
             long nanos = nanoTime.getAsLong() - request.sentAt;
             if (isOfRound) {
                 window.onAccepted(request.pace, nanos, overtakenBy(request));

@@ -5,7 +5,7 @@ import io.tailrace.executor.endpoint.Endpoint.Offer;
 import io.tailrace.executor.endpoint.Endpoint.Sender;
 import io.tailrace.executor.queue.ReadyKeys.Turn;
 import io.tailrace.executor.queue.WorkerCounts.Room;
-import java.util.IdentityHashMap;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
@@ -18,7 +18,7 @@ final class EndpointGate {
 
     private final Sender sender;
     private final Function<String, Optional<Endpoint>> endpointOf;
-    private final Map<Turn, Runnable> places = new IdentityHashMap<>();
+    private final Map<Turn, Runnable> places = new HashMap<>();
     private Offer lastOffer = Offer.NONE;
 
     /** @param endpointOf returns empty for a name without a webhook */

@@ -144,6 +144,28 @@ class EndpointWindowTest {
         assertThat(before - commands.left).isBetween(30, 50);
     }
 
+    @Test
+    void timeoutsShrinkTheWindow() {
+        SimulatedEndpoint large = server(200, 10_000);
+        Endpoint executor = large.executor();
+        Channel commands = large.commands(executor);
+        large.finish(commands.add(200, 3, about(2_000)));
+        assertThat(executor.window()).isGreaterThanOrEqualTo(24);
+
+        large.finish(commands.add(200, 3, about(15_000)));
+        assertThat(executor.window()).isEqualTo(2);
+    }
+
+    @Test
+    void answerAfterTheTimeoutShowsThatTheServerIsUp() {
+        Endpoint executor = server(1, 10_000).executor();
+        Endpoint.Request request = executor.begin("commands", "report");
+        request.end(Endpoint.Outcome.TIMED_OUT);
+        request.end(Endpoint.Outcome.ACCEPTED);
+
+        assertThat(executor.accepted()).isOne();
+    }
+
     private SimulatedEndpoint server(int workers, long timeout) {
         SimulatedEndpoint server = new SimulatedEndpoint(workers, timeout);
         servers.add(server);

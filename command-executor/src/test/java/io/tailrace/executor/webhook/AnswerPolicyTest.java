@@ -84,7 +84,7 @@ class AnswerPolicyTest {
                 new IOException(), new RequestTime(MINUTE, Deadline.after(Duration.ofHours(1))));
         Thread.currentThread().interrupt();
 
-        assertThatThrownBy(() -> policy.onNoResponse(row, endpoint.begin(row.name()), closed))
+        assertThatThrownBy(() -> policy.onNoResponse(row, endpoint.begin(row.channelName(), row.name()), closed))
                 .isInstanceOf(RequestAbandoned.class);
     }
 
@@ -128,6 +128,6 @@ class AnswerPolicyTest {
                 body,
                 HttpRequest.newBuilder(config.uri()).build(),
                 new RequestTime(MINUTE, Deadline.after(untilLimit)));
-        return policy.onAnswer(row, endpoint.begin(row.name()), answer);
+        return policy.onAnswer(row, endpoint.begin(row.channelName(), row.name()), answer);
     }
 }
