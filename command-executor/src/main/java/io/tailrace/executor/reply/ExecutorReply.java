@@ -74,6 +74,9 @@ public record ExecutorReply(
         putInstant(headers, HeaderName.NOT_BEFORE, stamp.notBeforeMillis());
         if (errorDetails != null) {
             putError(headers, errorDetails);
+        } else {
+            // The router tells a snooze from an outage by the error, so that of an earlier run must not stay.
+            headers.remove(HeaderName.ERROR_CLASS).remove(HeaderName.ERROR_MESSAGE);
         }
         return build(due, row, headers);
     }

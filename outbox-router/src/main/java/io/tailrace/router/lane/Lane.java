@@ -11,7 +11,8 @@ import io.tailrace.contract.record.Place;
  * @param bytes the total size of their records
  * @param wakeAt when to check the lane next, in epoch milliseconds; {@link #NEVER} if it waits only for a {@link
  *     LaneEvent}
- * @param blockedSince when the key became blocked, in epoch milliseconds
+ * @param blockedSince when the key became blocked, in epoch milliseconds. A row that snoozes with nobody behind it blocks
+ *     nothing, so this is then the end of its snooze.
  * @param backlog the share of {@code rows} and {@code bytes} that {@link LaneLimits} do not count
  */
 record Lane(Place head, DispatchWindow window, int rows, long bytes, long wakeAt, long blockedSince, Backlog backlog) {
@@ -77,6 +78,10 @@ record Lane(Place head, DispatchWindow window, int rows, long bytes, long wakeAt
 
     Lane withHead(Place place) {
         return new Lane(place, window, rows, bytes, wakeAt, blockedSince, backlog);
+    }
+
+    Lane withBlockedSince(long instant) {
+        return new Lane(head, window, rows, bytes, wakeAt, instant, backlog);
     }
 
     Lane plus(int moreRows, long moreBytes) {

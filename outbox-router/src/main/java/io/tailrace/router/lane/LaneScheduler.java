@@ -99,7 +99,24 @@ public final class LaneScheduler {
         change.setResult(resultOf(change.before(), stored, event));
         apply(change, stored, event);
         recheckHead(change, event);
+        discountSnooze(change, event);
         return change;
+    }
+
+    /** Keeps a long job that snoozes from counting as a blocked key, until another row waits for it or a run fails. */
+    private static void discountSnooze(LaneChange change, LaneEvent event) {
+        Lane lane = change.lane();
+        if (lane == null) {
+            return;
+        }
+        boolean snoozesAlone = lane.rows() == 1
+                && event.kind() == Kind.POSTPONED
+                && !event.record().has(HeaderName.ERROR_CLASS);
+        if (snoozesAlone) {
+            change.setLane(lane.withBlockedSince(Math.max(change.now(), event.notBefore())));
+        } else if (lane.blockedSince() > change.now()) {
+            change.setLane(lane.withBlockedSince(change.now()));
+        }
     }
 
     /**

@@ -147,6 +147,7 @@ public final class LaneStore {
             metrics.rows(after.rows(), after.bytes());
         } else if (!after.equals(before)) {
             lanes.put(key.bytes(), LaneCodec.lane(after));
+            metrics.moveBlockedAt(before.blockedSince(), after.blockedSince());
             metrics.rows(after.rows() - before.rows(), after.bytes() - before.bytes());
         }
     }

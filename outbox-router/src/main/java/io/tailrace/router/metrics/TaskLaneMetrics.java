@@ -36,19 +36,34 @@ public final class TaskLaneMetrics {
 
     public void onKeyBlocked(long blockedAt) {
         keys.incrementAndGet();
+        add(blockedAt);
+    }
+
+    public void onKeyUnblocked(long blockedAt, long now) {
+        keys.decrementAndGet();
+        remove(blockedAt);
+        blocked.record(Duration.ofMillis(Math.max(0, now - blockedAt)));
+    }
+
+    public void moveBlockedAt(long from, long to) {
+        if (from != to) {
+            remove(from);
+            add(to);
+        }
+    }
+
+    private void add(long blockedAt) {
         boolean isExact = keysByBlockedAt.size() < MAX_EXACT_INSTANTS;
         keysByBlockedAt.merge(
                 isExact ? blockedAt : blockedAt - Math.floorMod(blockedAt, ROUNDING_MILLIS), 1, Integer::sum);
     }
 
-    public void onKeyUnblocked(long blockedAt, long now) {
-        keys.decrementAndGet();
+    private void remove(long blockedAt) {
         // The instant may have been rounded down. Taking the nearest leaves every other key one at or before its own.
         Long counted = keysByBlockedAt.floorKey(blockedAt);
         if (counted != null) {
             keysByBlockedAt.computeIfPresent(counted, (at, count) -> count == 1 ? null : count - 1);
         }
-        blocked.record(Duration.ofMillis(Math.max(0, now - blockedAt)));
     }
 
     public void addStoppedKeys(int delta) {

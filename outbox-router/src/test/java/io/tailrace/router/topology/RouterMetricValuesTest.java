@@ -49,6 +49,35 @@ class RouterMetricValuesTest {
     }
 
     @Test
+    void aSnoozeBlocksItsKeyOnlyWhileAnotherRowWaits() {
+        try (RouterTestDriver driver = new RouterTestDriver(NONE, SALES)) {
+            Map<HeaderName, String> snoozed = Map.of(HeaderName.WAIT, "60000", HeaderName.ATTEMPT, "0");
+            for (int revision = 1; revision <= 3; revision++) {
+                driver.reply(RecordKind.FAILED, "export", "k", revision, "1:7", snoozed);
+                driver.advance(Duration.ofSeconds(60));
+                assertThat(gauge(driver, "oldest.blocked.age")).isZero();
+            }
+
+            driver.reply(RecordKind.FAILED, "export", "k", 4, "1:7", snoozed);
+            driver.reply(RecordKind.BEHIND, "notify", "k", 1, "1:8", Map.of());
+            driver.advance(Duration.ofSeconds(60));
+            driver.reply(RecordKind.FAILED, "export", "k", 5, "1:7", snoozed);
+            assertThat(gauge(driver, "oldest.blocked.age")).isEqualTo(60);
+        }
+    }
+
+    @Test
+    void anOutageBlocksItsKey() {
+        try (RouterTestDriver driver = new RouterTestDriver(NONE, SALES)) {
+            Map<HeaderName, String> down =
+                    Map.of(HeaderName.WAIT, "60000", HeaderName.ATTEMPT, "0", HeaderName.ERROR_CLASS, "Unavailable");
+            driver.reply(RecordKind.FAILED, "export", "k", 1, "1:7", down);
+            driver.advance(Duration.ofSeconds(30));
+            assertThat(gauge(driver, "oldest.blocked.age")).isEqualTo(30);
+        }
+    }
+
+    @Test
     void commandMetricsTrackRetriesAndLateness() {
         try (RouterTestDriver driver = new RouterTestDriver(NONE, SALES)) {
             Map<HeaderName, String> failed = Map.of(HeaderName.WAIT, "1000", HeaderName.ATTEMPT, "1");
