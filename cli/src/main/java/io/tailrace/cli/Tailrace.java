@@ -19,6 +19,7 @@ import io.tailrace.cli.verbs.ConsoleVerb;
 import io.tailrace.cli.verbs.ContractsVerbs;
 import io.tailrace.cli.verbs.DbVerbs;
 import io.tailrace.cli.verbs.DlqVerbs;
+import io.tailrace.cli.verbs.EndLeaseVerb;
 import io.tailrace.cli.verbs.EngineVerbs;
 import io.tailrace.cli.verbs.EraseVerb;
 import io.tailrace.cli.verbs.HistoryVerb;
@@ -90,7 +91,12 @@ final class Tailrace extends Verb {
             new Task("Look further", List.of(RowsVerb.class, KeysVerb.class, HistoryVerb.class, LogVerb.class)),
             new Task(
                     "Act on rows",
-                    List.of(CommandsVerbs.class, SchedulesVerbs.class, SubscriptionsVerbs.class, EraseVerb.class)),
+                    List.of(
+                            CommandsVerbs.class,
+                            SchedulesVerbs.class,
+                            SubscriptionsVerbs.class,
+                            EndLeaseVerb.class,
+                            EraseVerb.class)),
             new Task("Check and recover", List.of(VerifyVerb.class, ReconcileVerb.class, EngineVerbs.class)),
             new Task(
                     "Set up and run",

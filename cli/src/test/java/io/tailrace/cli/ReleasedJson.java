@@ -92,6 +92,7 @@ final class ReleasedJson {
         once("commands run-now", "--dry-run", COMMAND);
         once("commands reschedule", "--dry-run", "--at", "2999-01-01T00:00:00Z", COMMAND);
         once("commands requeue", "--dry-run", COMMAND);
+        once("end-lease", "--dry-run", COMMAND);
         once("commands cancel", COMMAND);
         once("commands purge", "--dry-run", "--older-than", "1d");
     }

@@ -18,6 +18,7 @@ import io.tailrace.operations.command.CommandInfo;
 import io.tailrace.operations.command.CommandInfo.Status;
 import io.tailrace.operations.command.LimitedCommands;
 import io.tailrace.operations.command.PendingCommands;
+import io.tailrace.operations.command.Runs;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -220,6 +221,8 @@ final class CommandReadVerbs {
                     .optional()
                     .whole("next try", command -> command.timing().notBefore().map(output::time))
                     .optional()
+                    .whole("runs", command -> command.delivery().runs().count())
+                    .optional()
                     .whole("attempts", command -> command.delivery().attempts())
                     .optional()
                     .whole("reason", command -> command.delivery().reason())
@@ -244,6 +247,7 @@ final class CommandReadVerbs {
                     .with("runAt", command.timing().runAt())
                     .with("notBefore", command.timing().notBefore())
                     .with("attempts", command.delivery().attempts())
+                    .with("runs", command.delivery().runs().count())
                     .with("reason", command.delivery().reason());
         }
     }
@@ -295,10 +299,27 @@ final class CommandReadVerbs {
                     .with("next try", timing.notBefore().map(output::time))
                     .with("finished", timing.completedAt().map(output::time))
                     .with("attempts", command.delivery().attempts())
+                    .with("runs", describe(command.delivery().runs()))
                     .with("dedup key", command.dedupKey())
                     .with("revision", command.delivery().revision())
                     .with("place", command.delivery().place())
                     .with("last error", command.lastError());
+        }
+
+        private String describe(Runs runs) {
+            StringBuilder text = new StringBuilder().append(runs.count());
+            if (!runs.summary().isEmpty()) {
+                text.append(", with ").append(runs.summary());
+                runs.latest().forEach(run -> text.append("\n" + run.text() + ": " + output.text(run.endedAt())));
+            }
+            return text.toString();
+        }
+
+        private static OutputRow json(Runs.Run run) {
+            return new OutputRow()
+                    .with("number", run.number())
+                    .with("endedAt", run.endedAt().toString())
+                    .with("ending", run.ending().text());
         }
 
         private static OutputRow json(CommandInfo command) {
@@ -311,6 +332,11 @@ final class CommandReadVerbs {
                     .with("firstFailedAt", command.timing().firstFailedAt())
                     .with("failedAt", command.timing().failedAt())
                     .with("completedAt", command.timing().completedAt())
+                    .with(
+                            "lastRuns",
+                            command.delivery().runs().latest().stream()
+                                    .map(ShowVerb::json)
+                                    .toList())
                     .with("lastError", command.lastError());
         }
     }

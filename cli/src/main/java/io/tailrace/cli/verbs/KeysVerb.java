@@ -11,6 +11,7 @@ import io.tailrace.contract.Plural;
 import io.tailrace.contract.SafeText;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.operations.RowState;
+import io.tailrace.operations.command.Runs;
 import io.tailrace.operations.replay.DeadLetterAdmin;
 import io.tailrace.operations.trace.RowProgress;
 import io.tailrace.operations.trace.RowTracer;
@@ -81,7 +82,10 @@ public final class KeysVerb extends Verb.WithOutput {
     }
 
     private static String reason(RowProgress progress) {
-        return progress.summary() + (progress.error().isEmpty() ? "" : ": " + progress.error());
+        Runs runs = progress.runs();
+        return progress.summary()
+                + (runs.count() > progress.attempts() ? " after " + runs.summary() : "")
+                + (progress.error().isEmpty() ? "" : ": " + progress.error());
     }
 
     private static String summary(List<WaitingKey> keys) {
@@ -114,6 +118,7 @@ public final class KeysVerb extends Verb.WithOutput {
                 .with("reason", progress.summary())
                 .with("until", progress.until().map(Instant::toString))
                 .with("attempts", progress.attempts())
+                .with("runs", progress.runs().count())
                 .with("error", progress.error());
     }
 }

@@ -9,9 +9,11 @@ import io.tailrace.contract.Plural;
 import io.tailrace.contract.SafeText;
 import io.tailrace.operations.DurationText;
 import io.tailrace.operations.ShellText;
+import io.tailrace.operations.command.Runs;
 import io.tailrace.operations.search.Story;
 import io.tailrace.operations.search.Trouble;
 import io.tailrace.operations.trace.PayloadText;
+import io.tailrace.operations.trace.RowProgress;
 import io.tailrace.operations.trace.RowTrace;
 import java.time.Duration;
 import java.time.Instant;
@@ -110,10 +112,19 @@ final class StoryPrinter {
                         line -> Optional.of(line.delivery().progress().attempts())
                                 .filter(count -> count > 0))
                 .optional()
+                .whole("runs", line -> runsBeyondFailures(line.delivery().progress()))
+                .optional()
                 .whole("id", line -> line.isSubscription() ? "" : line.id())
                 .optional()
                 .name("key", story::otherKey)
                 .optional();
+    }
+
+    /** Empty if the failures and the state tell the number of runs. */
+    private static Optional<Long> runsBeyondFailures(RowProgress progress) {
+        Runs runs = progress.runs();
+        return Optional.of(runs.count())
+                .filter(any -> runs.failed() + runs.unavailable() + runs.snoozed() > progress.attempts());
     }
 
     /** The first row of a branch has a time, and the others their distance from it. */

@@ -113,6 +113,7 @@ record Migration(Kind kind, int version, String description, Scope part, List<St
             versioned(22, "data_origin", Scope.ALL, "data_origin"),
             SUBSCRIBER_SIGNAL,
             versioned(22, "subscription_start", Scope.ALL, "subscription_start"),
+            versioned(22, "run_log", Scope.ALL, "run_log"),
             repeatable("inbox", Scope.INBOX),
             repeatable("delivery_claims", Scope.INBOX),
             repeatable("messages", Scope.ALL),

@@ -251,6 +251,8 @@ CREATE OR REPLACE FUNCTION ${schema}.stamp_waiting(
     RETURNS TABLE (turn integer, attempts integer, place bigint, wait_ms bigint, not_before_ms bigint, first_failed_ms bigint,
         failed_ms bigint)
     LANGUAGE sql VOLATILE SET search_path = pg_catalog, pg_temp AS $sql$
+    SELECT ${schema}.note_run('commands', p_id, c.created_at, p_claim_xid, p_used, p_error, p_until_ms IS NOT NULL OR p_wait_ms > 0)
+        FROM ${command} c WHERE c.id = p_id;
     UPDATE ${command} c SET
             turn = greatest(c.turn, p_turn) + 1,
             attempts = c.attempts + p_used,
@@ -273,6 +275,8 @@ CREATE OR REPLACE FUNCTION ${schema}.stamp_dead(
         failed_ms bigint)
     LANGUAGE plpgsql VOLATILE SET search_path = pg_catalog, pg_temp AS $sql$
 BEGIN
+    PERFORM ${schema}.note_run('commands', p_id, c.created_at, p_claim_xid, p_used, p_error, false)
+        FROM ${command} c WHERE c.id = p_id AND p_used > 0;
     RETURN QUERY UPDATE ${command} c SET
             status = 'DEAD',
             turn = greatest(c.turn, p_turn) + 1,

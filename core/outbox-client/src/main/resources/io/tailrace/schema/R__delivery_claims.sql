@@ -250,6 +250,34 @@ BEGIN
 END
 $sql$;
 
+-- Adds the run that a stamp is about to record to run_log. p_used and p_error are those of the stamp; p_snoozes says that a stamp
+-- without an error postpones the row. Some stamps follow no run. Executors of all releases must count, so only the error tells those.
+-- The log is only for display. A role that may not write it must still be able to stamp, and the inbox alone has no log.
+CREATE OR REPLACE FUNCTION ${schema}.note_run(
+        p_channel text, p_id uuid, p_created_at timestamptz, p_claim_xid bigint, p_used integer, p_error text, p_snoozes boolean)
+    RETURNS void LANGUAGE plpgsql VOLATILE SET search_path = pg_catalog, pg_temp AS $sql$
+DECLARE
+    ending text := CASE WHEN p_used > 0 THEN 'failed' WHEN p_error IS NOT NULL THEN 'unavailable' WHEN p_snoozes THEN 'snoozed' END;
+    log oid := to_regclass(format('%I.run_log', ${schema_text}::text));
+BEGIN
+    IF ending IS NULL OR split_part(p_error, ':', 1) IN ('WorkerDied', 'HandlerMissing', 'PayloadOutOfReach')
+            OR pg_current_xact_id_if_assigned()::text::bigint IS DISTINCT FROM p_claim_xid
+            OR (has_table_privilege(log, 'SELECT') AND has_table_privilege(log, 'INSERT') AND has_table_privilege(log, 'UPDATE')) IS NOT TRUE
+    THEN
+        RETURN;
+    END IF;
+    INSERT INTO ${schema}.run_log AS l
+        VALUES (p_channel, p_id, p_created_at, (ending = 'failed')::integer, (ending = 'unavailable')::integer,
+            (ending = 'snoozed')::integer, ARRAY[clock_timestamp()], ARRAY[ending])
+        ON CONFLICT (channel, id, row_created_at) DO UPDATE SET
+            failed = l.failed + excluded.failed,
+            unavailable = l.unavailable + excluded.unavailable,
+            snoozed = l.snoozed + excluded.snoozed,
+            ended_at = l.ended_at[cardinality(l.ended_at) - 18:] || excluded.ended_at,
+            endings = l.endings[cardinality(l.endings) - 18:] || excluded.endings;
+END
+$sql$;
+
 -- Schedules a retry, like stamp_waiting.
 CREATE OR REPLACE FUNCTION ${schema}.stamp_delivery_waiting(
         p_subscription text, p_id uuid, p_turn integer, p_claim_xid bigint, p_place bigint, p_used integer, p_wait_ms bigint,
@@ -257,6 +285,8 @@ CREATE OR REPLACE FUNCTION ${schema}.stamp_delivery_waiting(
     RETURNS TABLE (turn integer, attempts integer, place bigint, wait_ms bigint, not_before_ms bigint, first_failed_ms bigint,
         failed_ms bigint)
     LANGUAGE sql VOLATILE SET search_path = pg_catalog, pg_temp AS $sql$
+    SELECT ${schema}.note_run(p_subscription, p_id, d.created_at, p_claim_xid, p_used, p_error, p_until_ms IS NOT NULL OR p_wait_ms > 0)
+        FROM ${schema}.delivery d WHERE d.subscription = p_subscription AND d.event_id = p_id;
     UPDATE ${schema}.delivery d SET
             turn = greatest(d.turn, p_turn) + 1,
             attempts = d.attempts + p_used,
@@ -278,6 +308,8 @@ CREATE OR REPLACE FUNCTION ${schema}.stamp_delivery_dead(
     RETURNS TABLE (turn integer, attempts integer, place bigint, wait_ms bigint, not_before_ms bigint, first_failed_ms bigint,
         failed_ms bigint)
     LANGUAGE sql VOLATILE SET search_path = pg_catalog, pg_temp AS $sql$
+    SELECT ${schema}.note_run(p_subscription, p_id, d.created_at, p_claim_xid, p_used, p_error, false)
+        FROM ${schema}.delivery d WHERE d.subscription = p_subscription AND d.event_id = p_id AND p_used > 0;
     UPDATE ${schema}.delivery d SET
             status = 'DEAD',
             turn = greatest(d.turn, p_turn) + 1,

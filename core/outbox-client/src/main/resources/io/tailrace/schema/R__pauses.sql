@@ -101,6 +101,8 @@ CREATE OR REPLACE FUNCTION ${schema}.stamp_held(
     RETURNS TABLE (turn integer, attempts integer, place bigint, wait_ms bigint, not_before_ms bigint, first_failed_ms bigint,
         failed_ms bigint)
     LANGUAGE sql VOLATILE SET search_path = pg_catalog, pg_temp AS $sql$
+    SELECT ${schema}.note_run('commands', p_id, c.created_at, p_claim_xid, 0, p_error, false)
+        FROM ${command} c WHERE c.id = p_id AND p_error IS NOT NULL;
     UPDATE ${command} c SET
             turn = greatest(c.turn, p_turn) + 1,
             place = coalesce(c.place, p_place),
@@ -119,6 +121,8 @@ CREATE OR REPLACE FUNCTION ${schema}.stamp_delivery_held(
     RETURNS TABLE (turn integer, attempts integer, place bigint, wait_ms bigint, not_before_ms bigint, first_failed_ms bigint,
         failed_ms bigint)
     LANGUAGE sql VOLATILE SET search_path = pg_catalog, pg_temp AS $sql$
+    SELECT ${schema}.note_run(p_subscription, p_id, d.created_at, p_claim_xid, 0, p_error, false)
+        FROM ${schema}.delivery d WHERE d.subscription = p_subscription AND d.event_id = p_id AND p_error IS NOT NULL;
     UPDATE ${schema}.delivery d SET
             turn = greatest(d.turn, p_turn) + 1,
             place = coalesce(d.place, p_place),

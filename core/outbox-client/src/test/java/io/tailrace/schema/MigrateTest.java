@@ -71,6 +71,7 @@ class MigrateTest {
                         "applied V022 data_origin",
                         "applied V022 subscriber_signal",
                         "applied V022 subscription_start",
+                        "applied V022 run_log",
                         "applied R inbox",
                         "applied R delivery_claims",
                         "applied R messages",

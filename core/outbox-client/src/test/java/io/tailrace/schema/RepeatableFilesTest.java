@@ -24,7 +24,7 @@ class RepeatableFilesTest {
             "3234c25e6291",
             "706848ff30a1",
             "ebda943db86a",
-            "c93d3f7ea520");
+            "cb083fe825a5");
 
     @Test
     void changedFileRequiresNewRevision() {

@@ -24,6 +24,8 @@ public record TableNames(String schema, String outbox, String internalCommand) {
     /** The ids of erased events. */
     public static final String ERASED_EVENT = "erased_event";
 
+    public static final String RUN_LOG = "run_log";
+
     /** The fixed name of the single-row table that records the owner of the tables, in the same schema. */
     public static final String SOURCE = "source";
 

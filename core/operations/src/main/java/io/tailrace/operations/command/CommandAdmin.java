@@ -3,6 +3,7 @@ package io.tailrace.operations.command;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.name.NamePattern;
 import io.tailrace.contract.name.TableNames;
+import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.ControlAction;
 import io.tailrace.contract.record.Place;
@@ -18,6 +19,7 @@ import io.tailrace.postgres.Sql;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.time.Instant;
 import java.time.OffsetDateTime;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -160,8 +162,15 @@ public final class CommandAdmin {
 
     private List<CommandInfo> select(String operation, String selection, Object... parameters) {
         return database.call(operation, connection -> {
-            String sql = "SELECT %s, %s AS state FROM %s c WHERE %s"
-                    .formatted(COLUMNS, StateSql.read(connection, tables).ofCommand(), table, selection);
+            StateSql states = StateSql.read(connection, tables);
+            String sql = "SELECT %s, %s AS state, %s AS runs, %s AS succeeded_at FROM %s c WHERE %s"
+                    .formatted(
+                            COLUMNS,
+                            states.ofCommand(),
+                            states.runs("'" + Topics.COMMANDS + "'"),
+                            "CASE WHEN status = 'COMPLETED' AND isfinite(completed_at) THEN completed_at END",
+                            table,
+                            selection);
             return Sql.list(connection, sql, CommandAdmin::mapCommand, parameters);
         });
     }
@@ -294,6 +303,9 @@ public final class CommandAdmin {
         Optional<String> place = row.wasNull()
                 ? Optional.empty()
                 : Optional.of(Place.unpacked(packed).text());
+        Optional<Instant> succeededAt = Optional.ofNullable(row.getObject("succeeded_at", OffsetDateTime.class))
+                .map(OffsetDateTime::toInstant);
+        Runs runs = Runs.parse(row.getString("runs"), row.getInt("attempts"), succeededAt);
         return new CommandInfo(
                 row.getObject("id", UUID.class),
                 row.getString("command_name"),
@@ -308,7 +320,13 @@ public final class CommandAdmin {
                         text(row, "first_failed_at"),
                         text(row, "failed_at"),
                         text(row, "completed_at")),
-                new Delivery(row.getInt("attempts"), row.getInt("turn"), place, text(row, "reason"), text(row, "hold")),
+                new Delivery(
+                        row.getInt("attempts"),
+                        runs,
+                        row.getInt("turn"),
+                        place,
+                        text(row, "reason"),
+                        text(row, "hold")),
                 text(row, "dedup_key"),
                 text(row, "last_error").orElse(""));
     }

@@ -52,13 +52,19 @@ public record CommandInfo(
      * The retry and ordering state of a command.
      *
      * @param attempts failed attempts so far
+     * @param runs those that have ended, with or without using an attempt
      * @param revision the row's fencing counter
      * @param place {@code <epoch>:<offset>} of a waiting or dead row
      * @param reason why the command is dead
      * @param pausedName the paused name that the command waits for, or the hold of the limit that has parked it
      */
     public record Delivery(
-            int attempts, int revision, Optional<String> place, Optional<String> reason, Optional<String> pausedName) {}
+            int attempts,
+            Runs runs,
+            int revision,
+            Optional<String> place,
+            Optional<String> reason,
+            Optional<String> pausedName) {}
 
     public CommandInfo {
         Objects.requireNonNull(id, "id");

@@ -1,6 +1,7 @@
 package io.tailrace.operations.command;
 
 import io.tailrace.contract.config.SourceConfig;
+import io.tailrace.contract.name.Topics;
 import io.tailrace.operations.OperatorDatabase;
 import io.tailrace.operations.RowState;
 import io.tailrace.postgres.Sql;
@@ -28,6 +29,12 @@ public final class PendingCommands {
     public static final int MAX_NAMES = 500;
     public static final int MAX_ROWS = 50;
 
+    /** So many failed runs of one command are worth a report. Each has raised its revision, so most rows need no lookup. */
+    public static final int MANY_RUNS = 5;
+
+    private static final String FAILED_RUNS =
+            "CASE l.endings[cardinality(l.endings)] WHEN 'snoozed' THEN 0 ELSE c.attempts + l.unavailable END";
+
     /** 8 MiB. */
     private static final int PAGES_PER_STATEMENT = 1_024;
 
@@ -37,11 +44,13 @@ public final class PendingCommands {
     private static final String RANGE = """
             SELECT c.id, c.command_name, c.ordering_key, c.tenant_id, c.attempts, c.status,
                 least(greatest(c.run_at, c.not_before, c.created_at, 'epoch'), '9999-12-31Z') AS due_at,
-                c.hold IS NOT NULL AS is_held, %s AS state
+                c.hold IS NOT NULL AS is_held, %s AS state,
+                CASE WHEN c.status = 'PENDING' AND c.ordering_key IS NULL AND c.hold IS NULL AND c.turn >= %s
+                    THEN %s::bigint END AS failed_runs
             FROM %s c WHERE c.ctid > '(%s,0)' AND c.ctid < '(%s,0)'""";
 
     private static final String COUNT = """
-            SELECT command_name, state, count(*), min(due_at), clock_timestamp(), is_held
+            SELECT command_name, state, count(*), min(due_at), clock_timestamp(), is_held, max(failed_runs)
             FROM (%s) AS c WHERE status = ANY (?::text[]) AND (? OR tenant_id = ?) GROUP BY 1, 2, is_held LIMIT ?""";
 
     private static final String LIST = """
@@ -70,11 +79,18 @@ public final class PendingCommands {
      */
     public record Scan<T>(List<T> items, boolean isComplete, Duration duration) {}
 
-    /** @param lateness how long the oldest {@linkplain CommandCounts#ready ready} command has waited; zero without one */
-    public record NameCounts(String name, CommandCounts counts, Duration lateness) {
+    /**
+     * @param lateness how long the oldest {@linkplain CommandCounts#ready ready} command has waited; zero without one
+     * @param failedRuns the most of any command that has no ordering key and still fails; may be zero below {@link #MANY_RUNS}
+     */
+    public record NameCounts(String name, CommandCounts counts, Duration lateness, long failedRuns) {
 
         private NameCounts plus(NameCounts other) {
-            return new NameCounts(name, counts.plus(other.counts), Collections.max(List.of(lateness, other.lateness)));
+            return new NameCounts(
+                    name,
+                    counts.plus(other.counts),
+                    Collections.max(List.of(lateness, other.lateness)),
+                    Math.max(failedRuns, other.failedRuns));
         }
     }
 
@@ -142,13 +158,14 @@ public final class PendingCommands {
     private <T> Scan<T> scan(String query, Sql.RowMapper<T> mapper, Object... parameters) {
         String table = source.tables().qualified(source.tables().internalCommand());
         return database.call("reading pending commands", connection -> {
-            String state = StateSql.read(connection, source.tables()).ofCommand();
+            StateSql states = StateSql.read(connection, source.tables());
+            String failedRuns = states.ofRunLog(FAILED_RUNS, "'" + Topics.COMMANDS + "'");
             long end = Sql.one(connection, PAGES, row -> row.getLong(1), table);
             long startNanos = System.nanoTime();
             List<T> found = new ArrayList<>();
             do {
                 long start = Math.max(0, end - PAGES_PER_STATEMENT);
-                String range = RANGE.formatted(state, table, start, end);
+                String range = RANGE.formatted(states.ofCommand(), MANY_RUNS, failedRuns, table, start, end);
                 found.addAll(Sql.list(connection, query.formatted(range), mapper, parameters));
                 end = start;
             } while (end > 0 && System.nanoTime() - startNanos < timeLimit.toNanos());
@@ -159,7 +176,11 @@ public final class PendingCommands {
     private static NameCounts mapCounts(ResultSet row) throws SQLException {
         var counts = CommandCounts.of(RowState.valueOf(row.getString(2)), row.getBoolean(6), row.getLong(3));
         Duration age = Duration.between(instant(row, 4), instant(row, 5));
-        return new NameCounts(row.getString(1), counts, counts.ready() > 0 && !age.isNegative() ? age : Duration.ZERO);
+        return new NameCounts(
+                row.getString(1),
+                counts,
+                counts.ready() > 0 && !age.isNegative() ? age : Duration.ZERO,
+                row.getLong(7));
     }
 
     private static Instant instant(ResultSet row, int column) throws SQLException {

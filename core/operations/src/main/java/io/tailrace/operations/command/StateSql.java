@@ -27,7 +27,7 @@ public final class StateSql {
     private static final String STATE = """
             CASE WHEN c.status = 'DEAD' AND c.halts THEN 'STOPPED'
                  WHEN c.status <> 'PENDING' THEN c.status
-                 WHEN c.claimed_until > statement_timestamp()
+                 WHEN c.claimed_until > statement_timestamp() OR %7$s
                       OR (greatest(%1$s, c.not_before) <= statement_timestamp()
                           AND c.xmax IN (SELECT backend_xid FROM pg_stat_activity WHERE backend_xid IS NOT NULL)) THEN 'RUNNING'
                  WHEN c.hold IS NULL AND %1$s > statement_timestamp() THEN 'SCHEDULED'
@@ -38,6 +38,16 @@ public final class StateSql {
                                  AND w.status IN ('PENDING', 'DEAD') AND (w.status = 'PENDING' OR w.halts)) THEN 'BLOCKED'
                  WHEN c.hold IS NOT NULL OR %6$s THEN 'LIMITED'
                  ELSE 'DUE' END""";
+
+    /** A webhook's endpoint has said that it still works on the command. That counts until the next request is a minute late. */
+    private static final String IS_AT_ENDPOINT = """
+            (c.claim_token = c.id AND c.claimed_until IS NULL AND c.hold IS NULL
+                AND c.not_before > statement_timestamp() - interval '1 minute')""";
+
+    private static final String OF_RUN_LOG =
+            "(SELECT %s FROM %s l WHERE l.channel = %s AND l.id = c.id AND l.row_created_at = c.created_at)";
+
+    private static final String MAY_READ = "SELECT has_table_privilege(to_regclass(?)::oid, 'SELECT')";
 
     private static final String IS_PAUSED = "EXISTS (SELECT FROM %s p WHERE p.subscription = %s AND %s)";
 
@@ -51,19 +61,22 @@ public final class StateSql {
 
     private final TableNames tables;
     private final boolean seesPauses;
+    private final boolean seesRuns;
     private final LimitView limits;
 
-    private StateSql(TableNames tables, boolean seesPauses, LimitView limits) {
+    private StateSql(TableNames tables, boolean seesPauses, boolean seesRuns, LimitView limits) {
         this.tables = tables;
         this.seesPauses = seesPauses;
+        this.seesRuns = seesRuns;
         this.limits = limits;
     }
 
-    /** Leaves out the pauses and limits if the role may not read them, so that it can still count the commands. */
+    /** Leaves out the pauses, runs and limits if the role may not read them, so that it can still count the commands. */
     public static StateSql read(Connection connection, TableNames tables) throws SQLException {
         return new StateSql(
                 tables,
                 Sql.isTrue(connection, "SELECT has_table_privilege(?, 'SELECT')", tables.qualified("pause")),
+                Sql.isTrue(connection, MAY_READ, tables.qualified(TableNames.RUN_LOG)),
                 LimitView.read(connection, tables));
     }
 
@@ -83,7 +96,8 @@ public final class StateSql {
                 isPaused("'" + Topics.COMMANDS + "'", "c.command_name", "c.tenant_id"),
                 tables.qualified(tables.internalCommand()),
                 "true",
-                limits.all().stream().anyMatch(LimitView.Limit::isBinding) ? isDelayed : "false");
+                limits.all().stream().anyMatch(LimitView.Limit::isBinding) ? isDelayed : "false",
+                IS_AT_ENDPOINT);
     }
 
     /** Likewise for the inbox row {@code c}. It has no tenant, so a limit or a tenant's pause shows only once it holds the row. */
@@ -94,7 +108,23 @@ public final class StateSql {
                 isPaused("c.subscription", "c.event_name", "NULL"),
                 tables.qualified(TableNames.DELIVERY),
                 "w.subscription = c.subscription AND w.source = c.source",
+                "false",
                 "false");
+    }
+
+    /**
+     * Returns the text from which {@link Runs#parse} reads the runs of the row {@code c}, which must have {@code id} and {@code
+     * created_at}.
+     *
+     * @param channel an SQL expression
+     */
+    public String runs(String channel) {
+        return ofRunLog(Runs.TEXT, channel) + "::text";
+    }
+
+    /** Returns a value of the entry {@code l} that {@code run_log} has for the row {@code c}, or null. */
+    String ofRunLog(String value, String channel) {
+        return seesRuns ? OF_RUN_LOG.formatted(value, tables.qualified(TableNames.RUN_LOG), channel) : "NULL";
     }
 
     private String isPaused(String channel, String name, String tenant) {

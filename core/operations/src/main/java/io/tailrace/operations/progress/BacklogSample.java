@@ -7,11 +7,8 @@ import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.name.RowName;
 import io.tailrace.contract.record.RecordKind;
-import io.tailrace.operations.OperatorDatabase;
-import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
-import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
@@ -24,20 +21,20 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
  */
 final class BacklogSample {
 
-    private static final int MAX_RECORDS = 1_000;
-
-    private static final int MAX_FRONT_ROWS = 100;
+    static final int MAX_RECORDS = 1_000;
 
     private final PartitionBacklog backlog;
     private final Optional<SubscriptionConfig> subscription;
     private final Set<String> unfinishedKeys = new HashSet<>();
-    private final List<BacklogFront.Row> front = new ArrayList<>();
+    private final FrontScan front;
     private long sampledUpTo;
     private int records;
     private int rows;
     private int rowsBehindListed;
 
-    BacklogSample(PartitionBacklog backlog, Optional<SubscriptionConfig> subscription) {
+    /** @param youngAfterMs a later row is not part of the front */
+    BacklogSample(PartitionBacklog backlog, Optional<SubscriptionConfig> subscription, long youngAfterMs) {
+        this.front = new FrontScan(backlog, youngAfterMs);
         this.backlog = backlog;
         this.subscription = subscription;
         this.sampledUpTo = backlog.firstOffset();
@@ -47,22 +44,14 @@ final class BacklogSample {
         records++;
         sampledUpTo = record.offset() + 1;
         Headers headers = KafkaHeaders.fromKafka(record.headers());
-        if (!isRow(headers)) {
+        boolean isRow = isRow(headers);
+        front.add(record, Optional.of(headers).filter(any -> isRow));
+        if (!isRow) {
             return;
         }
         rows++;
         Optional<String> key = headers.text(HeaderName.CE_PARTITIONKEY);
         boolean isListed = Collections.binarySearch(backlog.progress().unfinished(), record.offset()) >= 0;
-        if ((isListed || rows == 1) && front.size() < MAX_FRONT_ROWS) {
-            headers.text(HeaderName.CE_ID)
-                    .flatMap(OperatorDatabase::parseUuid)
-                    .ifPresent(id -> front.add(new BacklogFront.Row(
-                            id,
-                            headers.text(HeaderName.CE_TYPE).orElse(""),
-                            headers.text(HeaderName.CE_SOURCE).orElse(""),
-                            key,
-                            record.timestamp())));
-        }
         if (isListed) {
             key.ifPresent(unfinishedKeys::add);
         } else if (record.offset() < backlog.progress().readUpTo()
@@ -74,10 +63,15 @@ final class BacklogSample {
     /** Says that only markers follow the last record. */
     void reachedEnd() {
         sampledUpTo = Math.max(sampledUpTo, backlog.end());
+        front.reached(backlog.end());
     }
 
-    /** Returns the first row, and those that the group has listed as unfinished. */
-    List<BacklogFront.Row> front() {
+    /** Takes a record from beyond the sample, which does not change the estimate. */
+    void addToFront(ConsumerRecord<byte[], byte[]> record) {
+        front.add(record, Optional.of(KafkaHeaders.fromKafka(record.headers())).filter(this::isRow));
+    }
+
+    FrontScan front() {
         return front;
     }
 

@@ -8,6 +8,7 @@ import io.tailrace.broker.offsets.PartitionBacklog;
 import io.tailrace.broker.read.ScanLimit;
 import io.tailrace.broker.read.ScanResult;
 import io.tailrace.broker.read.TopicScanner;
+import io.tailrace.contract.Deadline;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.SubscriptionConfig;
@@ -28,6 +29,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.stream.LongStream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.MemberDescription;
 import org.apache.kafka.clients.admin.OffsetSpec;
@@ -47,7 +49,10 @@ public record KafkaProgress(
     /** A part is behind, and a row is late, after this time. */
     public static final Duration MAX_AGE = Duration.ofMinutes(1);
 
-    private static final int MAX_FRONT_ROWS = 200;
+    /** Younger rows are simply on their way, or their offsets are not committed yet. */
+    public static final Duration USUAL_DELAY = Duration.ofSeconds(15);
+
+    private static final int MAX_FRONT_ROWS = 500;
 
     private static final Duration READ_TIMEOUT = Duration.ofSeconds(10);
     private static final Duration ARRIVAL_SPAN = Duration.ofMinutes(1);
@@ -60,9 +65,21 @@ public record KafkaProgress(
      * @param backlog unfinished rows, estimated from a sample
      * @param oldest the age of the oldest unfinished record, or zero
      * @param arrivals the rows a second that came in the last minute; zero without a backlog, which the estimate needs
+     * @param running the rows that are known to run, and were therefore taken out of the other figures
      */
     public record Group(
-            int members, boolean hasOffsets, long backlog, Duration oldest, double arrivals, BacklogFront front) {
+            int members,
+            boolean hasOffsets,
+            long backlog,
+            Duration oldest,
+            double arrivals,
+            BacklogFront front,
+            int running) {
+
+        public Group(
+                int members, boolean hasOffsets, long backlog, Duration oldest, double arrivals, BacklogFront front) {
+            this(members, hasOffsets, backlog, oldest, arrivals, front, 0);
+        }
 
         /** Whether the group has never started, and nothing waits for it. */
         public boolean isUnused() {
@@ -171,12 +188,12 @@ public record KafkaProgress(
                     progress.including(inputs).backlog(scanner, limit());
             Map<TopicPartition, PartitionBacklog> late = new HashMap<>(backlogs);
             late.values().removeIf(backlog -> !isLate(backlog.oldestMs().orElse(Long.MAX_VALUE)));
-            Collection<BacklogSample> samples = sample(isBrief ? late : backlogs, subscription);
+            Map<TopicPartition, BacklogSample> samples = sample(isBrief ? late : backlogs, subscription);
             double rows = isBrief && late.isEmpty()
                     ? backlogs.values().stream()
                             .mapToLong(PartitionBacklog::records)
                             .sum()
-                    : samples.stream()
+                    : samples.values().stream()
                             .mapToDouble(BacklogSample::unfinishedRows)
                             .sum();
             long oldestMs = backlogs.values().stream()
@@ -193,10 +210,13 @@ public record KafkaProgress(
                     backlog,
                     age(oldestMs),
                     arrivals,
-                    front(late, samples));
+                    front(backlogs, late, samples));
         }
 
-        private BacklogFront front(Map<TopicPartition, PartitionBacklog> late, Collection<BacklogSample> samples) {
+        private BacklogFront front(
+                Map<TopicPartition, PartitionBacklog> backlogs,
+                Map<TopicPartition, PartitionBacklog> late,
+                Map<TopicPartition, BacklogSample> samples) {
             Map<TopicPartition, Set<Long>> offsets = new HashMap<>();
             late.forEach((partition, backlog) -> {
                 Set<Long> unfinished = new HashSet<>(backlog.progress().unfinished());
@@ -204,15 +224,54 @@ public record KafkaProgress(
                 unfinished.addAll(backlog.progress().beyond().firstUnfinished().values());
                 offsets.put(partition, unfinished);
             });
-            List<BacklogFront.Row> rows = samples.stream()
-                    .flatMap(sample -> sample.front().stream())
+            completeFronts(backlogs, samples);
+            List<BacklogFront.Row> all = samples.values().stream()
+                    .flatMap(sample -> sample.front().rows().stream())
                     .sorted(Comparator.comparingLong(BacklogFront.Row::timestampMs))
-                    .limit(late.isEmpty() ? 0 : MAX_FRONT_ROWS)
                     .toList();
+            LongStream.Builder rest = LongStream.builder();
+            all.stream().skip(MAX_FRONT_ROWS).forEach(row -> rest.add(row.timestampMs()));
+            backlogs.forEach((partition, backlog) -> {
+                BacklogSample sample = samples.get(partition);
+                (sample == null ? backlog.oldestMs() : sample.front().restSinceMs()).ifPresent(rest);
+            });
             int keys = late.values().stream()
                     .mapToInt(backlog -> backlog.progress().unfinished().size())
                     .sum();
-            return new BacklogFront(offsets, rows, keys);
+            return new BacklogFront(
+                    offsets,
+                    all.stream().limit(MAX_FRONT_ROWS).toList(),
+                    keys,
+                    rest.build().min());
+        }
+
+        /** Reads on at the unfinished rows that lie beyond the samples. Running out of time makes the rest seem older. */
+        private void completeFronts(
+                Map<TopicPartition, PartitionBacklog> backlogs, Map<TopicPartition, BacklogSample> samples) {
+            Deadline deadline = Deadline.after(SAMPLE_TIME);
+            Function<TopicPartition, BacklogSample> sampleOf =
+                    partition -> Objects.requireNonNull(samples.get(partition));
+            while (!deadline.isExpired()) {
+                Map<TopicPartition, Long> from = new HashMap<>();
+                Map<TopicPartition, Long> ends = new HashMap<>();
+                samples.forEach((partition, sample) -> sample.front().skip().ifPresent(offset -> {
+                    from.put(partition, offset);
+                    long end = Objects.requireNonNull(backlogs.get(partition)).end();
+                    ends.put(partition, Math.min(end, offset + BacklogSample.MAX_RECORDS));
+                }));
+                if (from.isEmpty()) {
+                    return;
+                }
+                ScanResult result = scanner.scan(
+                        from,
+                        ends,
+                        ScanLimit.total(SAMPLE_TIME),
+                        record ->
+                                sampleOf.apply(TopicScanner.partitionOf(record)).addToFront(record));
+                ends.keySet().removeAll(result.stoppedAt().keySet());
+                ends.forEach(
+                        (partition, end) -> sampleOf.apply(partition).front().reached(end));
+            }
         }
 
         private boolean isLate(long timeMs) {
@@ -220,14 +279,16 @@ public record KafkaProgress(
         }
 
         /** Samples the partitions that have a backlog. Running out of time only makes the estimate coarser. */
-        private Collection<BacklogSample> sample(
+        private Map<TopicPartition, BacklogSample> sample(
                 Map<TopicPartition, PartitionBacklog> backlogs, Optional<SubscriptionConfig> subscription) {
             Map<TopicPartition, BacklogSample> samples = new HashMap<>();
             Map<TopicPartition, Long> from = new HashMap<>();
             Map<TopicPartition, Long> ends = new HashMap<>();
             backlogs.forEach((partition, backlog) -> {
                 if (backlog.records() > 0) {
-                    samples.put(partition, new BacklogSample(backlog, subscription));
+                    samples.put(
+                            partition,
+                            new BacklogSample(backlog, subscription, clock.millis() - USUAL_DELAY.toMillis()));
                     from.put(partition, backlog.firstOffset());
                     ends.put(partition, backlog.end());
                 }
@@ -244,7 +305,7 @@ public record KafkaProgress(
                     .filter(partition -> !result.stoppedAt().containsKey(partition))
                     .map(sampleOf)
                     .forEach(BacklogSample::reachedEnd);
-            return samples.values();
+            return samples;
         }
 
         /** Takes a sample of its own, because a bulk insert has far fewer markers than the rows that follow it. */
@@ -264,7 +325,7 @@ public record KafkaProgress(
                                     new PartitionBacklog(unread, first, OptionalLong.of(sinceMs), first, end));
                         }
                     });
-            return sample(recent, subscription).stream()
+            return sample(recent, subscription).values().stream()
                     .mapToDouble(BacklogSample::unfinishedRows)
                     .sum();
         }

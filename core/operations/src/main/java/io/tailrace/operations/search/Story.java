@@ -114,17 +114,17 @@ public record Story(
             return isSubscription() ? delivery.channel() : row.name();
         }
 
-        /** Describes the state, with an event's topics and the failed attempts. */
+        /** Describes the state, with an event's topics and the runs that did not succeed. */
         public String outcome() {
             boolean cameBack = state().isDead()
                     && delivery.steps().stream().anyMatch(step -> step.kind() == RowTrace.Step.Kind.DIED_AGAIN);
-            int attempts = delivery.progress().attempts();
+            String runs = delivery.progress().runs().summary();
             return delivery.steps().stream()
                             .filter(step -> step.kind() == RowTrace.Step.Kind.DELIVERED)
                             .map(RowTrace.Step::text)
                             .findAny()
                             .orElse(delivery.progress().summary())
-                    + (attempts == 0 ? "" : " after " + Plural.of(attempts, "failed attempt"))
+                    + (runs.isEmpty() ? "" : " after " + runs)
                     + (cameBack ? "; a replay has failed too" : "");
         }
 

@@ -77,12 +77,11 @@ public record Trouble(Story.Line line, String remedy, List<String> command) {
                 || (line.state() == RowState.UNKNOWN && !isUncaptured(line, config, age))) {
             return false;
         }
-        RowState cause =
-                line.state() == RowState.BLOCKED ? head(line).progress().state() : line.state();
-        // An external handler may run for as long as it renews its lease.
-        boolean isLeased = line.state() == RowState.RUNNING
-                && line.delivery().progress().until().isPresent();
-        return STUCK.contains(line.state()) && !isLeased && (!USUAL.contains(cause) || age.compareTo(PATIENCE) > 0);
+        RowProgress cause = line.state() == RowState.BLOCKED
+                ? head(line).progress()
+                : line.delivery().progress();
+        boolean isOverdue = !USUAL.contains(cause.state()) || age.compareTo(PATIENCE) > 0;
+        return STUCK.contains(line.state()) && !cause.isLongJob() && (isOverdue || cause.runsAfterFailures());
     }
 
     /** Whether the subscription could have received the event, and its inbox row would not have been purged. */
@@ -126,6 +125,13 @@ public record Trouble(Story.Line line, String remedy, List<String> command) {
                                 line,
                                 remedy + " The whole error may show the cause.",
                                 List.of("trace", "--payload", line.id()));
+            case RUNNING ->
+                line.delivery().progress().runsAfterFailures()
+                        ? new Trouble(
+                                line,
+                                "It is running again after several failures. The whole error may show the cause.",
+                                List.of("trace", "--payload", line.id()))
+                        : new Trouble(line, remedy, List.of("status"));
             case UNDELIVERABLE ->
                 new Trouble(
                         line,

@@ -58,6 +58,7 @@ public record Concern(Kind kind, Line title, List<Line> details, String remedy, 
         SCHEDULE_STALLED(Level.WARNING),
         SCHEDULE_UNDECLARED(Level.WARNING),
         KEYS_RETRYING(Level.WARNING),
+        COMMANDS_FAILING(Level.WARNING),
         DEAD_LETTERS(Level.WARNING),
         COMMANDS_LATE(Level.WARNING),
         PAUSED(Level.WARNING),
@@ -81,7 +82,7 @@ public record Concern(Kind kind, Line title, List<Line> details, String remedy, 
         Kind rank() {
             return switch (this) {
                 case KEYS_STOPPED, HANDLER_MISSING, CIRCUIT_OPEN -> DESTINATION_DOWN;
-                case DEAD_LETTERS, COMMANDS_LATE, PAUSED -> KEYS_RETRYING;
+                case COMMANDS_FAILING, DEAD_LETTERS, COMMANDS_LATE, PAUSED -> KEYS_RETRYING;
                 default -> this;
             };
         }

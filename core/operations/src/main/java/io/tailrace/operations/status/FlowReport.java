@@ -162,7 +162,7 @@ public record FlowReport(List<Stage> stages) {
             Optional<Duration> delay = captureAge
                     .map(age -> age.minus(config.engine().heartbeatInterval()))
                     .map(age -> age.isNegative() ? Duration.ZERO : age);
-            Throughput throughput = new Throughput(rate(Rates::captured), Optional.empty(), delay, 0);
+            Throughput throughput = new Throughput(rate(Rates::captured), Optional.empty(), delay, 0, 0);
             String remedy = "Check its log, and look for a large or long transaction." + walAdvice(slot);
             if (delay.orElse(Duration.ZERO).compareTo(MAX_AGE) > 0) {
                 String title = name + " is " + Amounts.duration(delay.orElseThrow()) + " behind";
@@ -261,7 +261,8 @@ public record FlowReport(List<Stage> stages) {
                     isDown ? OptionalDouble.empty() : rate,
                     Optional.of(group.backlog()),
                     Optional.of(group.oldest()),
-                    arrivals.orElse(group.arrivals()));
+                    arrivals.orElse(group.arrivals()),
+                    group.running());
             if (isDown) {
                 return new Stage(
                         place,

@@ -17,8 +17,12 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -26,11 +30,12 @@ import java.util.stream.Stream;
  * Each row is found by its id. Immutable.
  *
  * @param rows those that a handler or another session holds, oldest first within a channel
+ * @param settled those that have finished or were postponed, which the executors' offsets show only a little later
  * @param limits those for which rows wait
  */
-public record Holds(List<Held> rows, List<LimitView.Limit> limits) {
+public record Holds(List<Held> rows, List<Held> settled, List<LimitView.Limit> limits) {
 
-    public static final Holds NONE = new Holds(List.of(), List.of());
+    public static final Holds NONE = new Holds(List.of(), List.of(), List.of());
 
     /** The server ends a handler's transaction before this time, whatever its timeout. */
     private static final Duration LONGEST_RUN = Duration.ofMinutes(5);
@@ -59,20 +64,23 @@ public record Holds(List<Held> rows, List<LimitView.Limit> limits) {
             FROM q LEFT JOIN %1$s t ON %2$s
                 LEFT JOIN locks l ON l.transactionid = t.xmax OR l.hash IN (%3$s, %4$s)
                 LEFT JOIN pg_stat_activity a ON a.pid = l.pid
-            WHERE t.claimed_until > now() OR l.pid IS NOT NULL ORDER BY q.n""";
+            WHERE t.claimed_until > now() OR l.pid IS NOT NULL OR t.status IN ('COMPLETED', 'CANCELLED') OR t.not_before > now()
+            ORDER BY q.n""";
 
     /** @param lockedBy describes the session that keeps the row from its handler; empty if a handler may be running it */
     public record Held(String channel, BacklogFront.Row row, Optional<String> lockedBy) {}
 
+    private record Found(Held row, boolean isHeld) {}
+
     public static Holds read(
             TailraceConfig config, SourceConfig source, KafkaProgress progress, OperatorDatabase database) {
         return database.call("looking for locked rows", connection -> {
-            List<Held> held = new ArrayList<>();
+            List<Found> found = new ArrayList<>();
             for (String channel : KafkaProgress.executorChannels(config)) {
                 KafkaProgress.Group group =
                         progress.groups().get(config.namespace().executorGroup(channel, source.name()));
                 if (group != null && !group.front().rows().isEmpty()) {
-                    held.addAll(holders(
+                    found.addAll(holders(
                             connection,
                             config.of(source),
                             channel,
@@ -80,7 +88,11 @@ public record Holds(List<Held> rows, List<LimitView.Limit> limits) {
                 }
             }
             return new Holds(
-                    held,
+                    found.stream().filter(Found::isHeld).map(Found::row).toList(),
+                    found.stream()
+                            .filter(each -> !each.isHeld())
+                            .map(Found::row)
+                            .toList(),
                     LimitView.read(connection, source.tables()).all().stream()
                             .filter(LimitView.Limit::isBinding)
                             .toList());
@@ -89,6 +101,21 @@ public record Holds(List<Held> rows, List<LimitView.Limit> limits) {
 
     Stream<Held> of(String channel) {
         return rows.stream().filter(held -> held.channel().equals(channel));
+    }
+
+    /** The rows that a handler has, and nobody else. */
+    Set<UUID> running(String channel) {
+        Set<UUID> ids = ids(of(channel));
+        ids.removeAll(ids(of(channel).filter(held -> held.lockedBy().isPresent())));
+        return ids;
+    }
+
+    Set<UUID> settled(String channel) {
+        return ids(settled.stream().filter(held -> held.channel().equals(channel)));
+    }
+
+    private static Set<UUID> ids(Stream<Held> rows) {
+        return rows.map(held -> held.row().id()).collect(Collectors.toCollection(HashSet::new));
     }
 
     /** A limit that lists a name without a version covers all its versions. */
@@ -102,7 +129,7 @@ public record Holds(List<Held> rows, List<LimitView.Limit> limits) {
                 .findFirst();
     }
 
-    private static List<Held> holders(
+    private static List<Found> holders(
             Connection connection, TailraceConfig config, String channel, List<BacklogFront.Row> rows)
             throws SQLException {
         TableNames tables = config.source().tables();
@@ -118,12 +145,13 @@ public record Holds(List<Held> rows, List<LimitView.Limit> limits) {
         return Sql.list(
                 connection,
                 sql,
-                found -> new Held(
-                        channel,
-                        rows.get(found.getInt("n") - 1),
-                        isHandler(found, config.executor().handlerTimeout())
-                                ? Optional.empty()
-                                : Optional.of(describeSession(found))),
+                found -> {
+                    boolean isHeld = found.getBoolean("is_leased") || found.getObject("pid") != null;
+                    boolean isLocked =
+                            isHeld && !isHandler(found, config.executor().handlerTimeout());
+                    Optional<String> lockedBy = isLocked ? Optional.of(describeSession(found)) : Optional.empty();
+                    return new Found(new Held(channel, rows.get(found.getInt("n") - 1), lockedBy), isHeld);
+                },
                 channel,
                 Sql.array(connection, "uuid", rows, BacklogFront.Row::id),
                 Sql.array(connection, "text", rows, BacklogFront.Row::source),

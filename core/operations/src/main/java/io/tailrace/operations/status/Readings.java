@@ -52,7 +52,7 @@ public interface Readings {
     /** What upkeep's verification has stored. */
     Reading<VerifyRecords.State> verification(SourceConfig source);
 
-    /** Is asked only while rows are late, and only after {@link #progress} has given a value. */
+    /** Is asked only while rows are delayed, and only after {@link #progress} has given a value. */
     Reading<Holds> holds(SourceConfig source);
 
     /**

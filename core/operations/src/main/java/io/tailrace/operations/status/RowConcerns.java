@@ -14,12 +14,14 @@ import io.tailrace.operations.RowState;
 import io.tailrace.operations.ShellText;
 import io.tailrace.operations.command.PauseAdmin;
 import io.tailrace.operations.command.PendingCommands;
+import io.tailrace.operations.command.Runs;
 import io.tailrace.operations.deadletter.DeadLetter;
 import io.tailrace.operations.deadletter.DeadLetterCatalog;
 import io.tailrace.operations.deadletter.RootCause;
 import io.tailrace.operations.status.Concern.Kind;
 import io.tailrace.operations.status.Concern.Line;
 import io.tailrace.operations.status.Concern.Target;
+import io.tailrace.operations.trace.RowProgress;
 import io.tailrace.operations.trace.WaitingKey;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -52,18 +54,58 @@ final class RowConcerns {
         if (!stopped.isEmpty()) {
             all.add(keys(Kind.KEYS_STOPPED, stopped, bound, "stopped", RowState.STOPPED.remedy()));
         }
-        List<WaitingKey> retrying = inState(listing, RowState.RETRYING)
+        List<WaitingKey> retrying = listing.keys().stream()
+                .filter(key -> isRetried(key.head().progress()))
                 .filter(key -> key.head().since().plus(FlowReport.MAX_AGE).isBefore(now))
                 .toList();
         if (!retrying.isEmpty()) {
-            all.add(keys(
-                    Kind.KEYS_RETRYING,
-                    retrying,
-                    bound,
-                    "blocked by retries",
-                    "The first failure was over a minute ago. Fix its cause before the attempts run out."));
+            all.add(keys(Kind.KEYS_RETRYING, retrying, bound, "blocked by retries", retryRemedy(retrying)));
         }
         return all;
+    }
+
+    /** A row that keeps failing counts during its runs too, and one that snoozes does not count. */
+    private static boolean isRetried(RowProgress head) {
+        return head.state() == RowState.RETRYING ? !head.runs().isSnoozing() : head.runsAfterFailures();
+    }
+
+    private static String retryRemedy(List<WaitingKey> keys) {
+        long endless = keys.stream()
+                .map(key -> key.head().progress())
+                .filter(head -> head.attempts() == 0 || head.runs().usesNoAttempts())
+                .count();
+        if (endless == keys.size()) {
+            return "These failures use no attempt, so the retries go on until you fix their cause.";
+        }
+        return "The first failure was over a minute ago. Fix its cause before the attempts run out."
+                + (endless == 0 ? "" : " The rows whose failures use no attempt are retried until you do.");
+    }
+
+    /** A command without an ordering key blocks no key, so {@link #ofKeys} does not see its retries. */
+    static List<Concern> ofFailingCommands(SourceConfig source, List<PendingCommands.NameCounts> names, String suffix) {
+        List<PendingCommands.NameCounts> failing = names.stream()
+                .filter(name -> name.failedRuns() >= PendingCommands.MANY_RUNS)
+                .sorted(Comparator.comparing(PendingCommands.NameCounts::failedRuns)
+                        .reversed())
+                .toList();
+        if (failing.isEmpty()) {
+            return List.of();
+        }
+        String remedy = "They will run again. Fix the cause, which their last error shows.";
+        return List.of(Concern.of(Kind.COMMANDS_FAILING, "Commands" + suffix + " keep failing", remedy)
+                .listing(
+                        failing,
+                        name -> Line.of(
+                                "",
+                                name.name(),
+                                " has a command with " + Plural.of(name.failedRuns(), "failed run"),
+                                new Target.Commands(source, name.name())))
+                .run(ShellText.commandLine(List.of(
+                                "commands",
+                                "list",
+                                "--status=pending",
+                                "--name=" + failing.get(0).name()))
+                        + (suffix.isEmpty() ? "" : " --source=" + source.name())));
     }
 
     private static Stream<WaitingKey> inState(WaitingKey.Listing listing, RowState state) {
@@ -126,7 +168,9 @@ final class RowConcerns {
     private static String head(WaitingKey key) {
         String error = key.head().progress().error();
         String behind = " (" + (key.hasMore() ? "at least " : "") + Plural.of(key.behind(), "row") + " behind it)";
+        Runs runs = key.head().progress().runs();
         return SafeText.of(key.head().name())
+                + (runs.count() < 2 ? "" : " after " + runs.summary())
                 + (key.behind() == 0 ? "" : behind)
                 + (error.isEmpty() ? "" : ": " + SafeText.of(error));
     }

@@ -17,6 +17,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
 
 /**
  * Tells why a part is more than a minute behind. Its rows either move or wait as intended, which is a warning, or they
@@ -26,6 +27,7 @@ final class StallRule {
 
     private final TailraceConfig config;
     private final Readings readings;
+    private final Function<SourceConfig, Reading<Holds>> holdsOf;
     private final List<PartWait> waits;
 
     /**
@@ -55,9 +57,14 @@ final class StallRule {
         }
     }
 
-    StallRule(TailraceConfig config, Readings readings, List<PartWait> waits) {
+    StallRule(
+            TailraceConfig config,
+            Readings readings,
+            Function<SourceConfig, Reading<Holds>> holdsOf,
+            List<PartWait> waits) {
         this.config = config;
         this.readings = readings;
+        this.holdsOf = holdsOf;
         this.waits = waits;
     }
 
@@ -92,7 +99,7 @@ final class StallRule {
     private Concern ofExecutor(Stage stage, Concern late, BacklogFront front) {
         String channel = stage.place().channel();
         SourceConfig source = stage.place().source().orElseThrow();
-        Reading<Holds> reading = readings.holds(source);
+        Reading<Holds> reading = holdsOf.apply(source);
         Holds holds = reading.value().orElse(Holds.NONE);
         List<Holds.Held> locked =
                 holds.of(channel).filter(held -> held.lockedBy().isPresent()).toList();
@@ -120,6 +127,12 @@ final class StallRule {
                             late.remedy() + " " + cause
                                     + " Check the executors' logs, and restart the one that has stopped working.")
                     .run(trace);
+        }
+        if (stage.throughput().running() > 0
+                && oldest.filter(row -> !holds.running(channel).contains(row.id()))
+                        .isPresent()) {
+            return late.adding("They wait for a free worker, or for room at a webhook's endpoint."
+                    + " Look for a slow handler, or add workers there.");
         }
         if (front.keys() > config.executor().workers()) {
             boolean isBusy = isRunning || stage.throughput().rate().orElse(0) > 0;

@@ -137,6 +137,7 @@ public record StatusVerdict(Concern headline, List<Concern> others, FlowReport f
         private final Set<String> errors = new LinkedHashSet<>();
         private final Set<String> awaitedServers = new TreeSet<>();
         private final List<PartWait> waits;
+        private final Map<String, Reading<Holds>> holds = new HashMap<>();
         private final List<String> leftOut = new ArrayList<>();
 
         private boolean hasProgress;
@@ -157,7 +158,8 @@ public record StatusVerdict(Concern headline, List<Concern> others, FlowReport f
                                 FlowReport.engineName(config, source) + " would refuse to start",
                                 refusal)));
             }
-            Optional<KafkaProgress> progress = takeFirst(KAFKA, readings.progress());
+            Optional<KafkaProgress> progress =
+                    takeFirst(KAFKA, readings.progress()).map(read -> RunningRows.leaveOut(config, read, this::holds));
             Optional<History> history =
                     take(KAFKA, "The history", readings.history()).flatMap(recorded -> recorded);
             history.flatMap(History::problem).ifPresent(leftOut::add);
@@ -166,7 +168,8 @@ public record StatusVerdict(Concern headline, List<Concern> others, FlowReport f
                     .forEach(entry -> waits.add(new PartWait(entry.reporter().part(), entry.text(), entry.since())));
             hasProgress = progress.isPresent();
             FlowReport figures = FlowReport.of(config, slots, progress, history.map(History::rates));
-            FlowReport flow = progress.map(known -> new StallRule(config, readings, waits).explain(figures, known))
+            FlowReport flow = progress.map(
+                            known -> new StallRule(config, readings, this::readHolds, waits).explain(figures, known))
                     .orElse(figures);
             flow.stages().forEach(stage -> stage.concern().ifPresent(concerns::add));
             return flow;
@@ -224,8 +227,9 @@ public record StatusVerdict(Concern headline, List<Concern> others, FlowReport f
             }
             take(database(source), "The pending commands", readings.commands(source))
                     .ifPresent(scan -> {
-                        concerns.addAll(
-                                RowConcerns.ofLateCommands(source, scan.items(), () -> holds(source), flow, suffix));
+                        concerns.addAll(RowConcerns.ofLateCommands(
+                                source, scan.items(), () -> hasProgress ? holds(source) : Holds.NONE, flow, suffix));
+                        concerns.addAll(RowConcerns.ofFailingCommands(source, scan.items(), suffix));
                         if (!scan.isComplete()) {
                             leftOut.add("The command table%s is too large for a short scan, or has too many names."
                                     .formatted(suffix));
@@ -234,7 +238,11 @@ public record StatusVerdict(Concern headline, List<Concern> others, FlowReport f
         }
 
         private Holds holds(SourceConfig source) {
-            return hasProgress ? readings.holds(source).value().orElse(Holds.NONE) : Holds.NONE;
+            return readHolds(source).value().orElse(Holds.NONE);
+        }
+
+        private Reading<Holds> readHolds(SourceConfig source) {
+            return holds.computeIfAbsent(source.name(), any -> readings.holds(source));
         }
 
         void checkLosses() {

@@ -2,6 +2,7 @@ package io.tailrace.operations.status;
 
 import io.tailrace.contract.Plural;
 import io.tailrace.operations.history.Rates;
+import io.tailrace.operations.progress.KafkaProgress;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.OptionalDouble;
@@ -13,19 +14,18 @@ import java.util.OptionalDouble;
  * @param backlog the rows that wait for it, estimated; empty for an engine, whose rows are still in the WAL
  * @param delay how long the oldest of them has waited; empty if it is not known
  * @param arrivals the rows a second that came for it in the last minute
+ * @param running the rows that have been running for a while, which are no backlog
  */
-public record Throughput(OptionalDouble rate, Optional<Long> backlog, Optional<Duration> delay, double arrivals) {
+public record Throughput(
+        OptionalDouble rate, Optional<Long> backlog, Optional<Duration> delay, double arrivals, int running) {
 
-    static final Throughput UNKNOWN = new Throughput(OptionalDouble.empty(), Optional.empty(), Optional.empty(), 0);
-
-    /** Younger rows are simply on their way, or their offsets are not committed yet. */
-    static final Duration USUAL_DELAY = Duration.ofSeconds(15);
+    static final Throughput UNKNOWN = new Throughput(OptionalDouble.empty(), Optional.empty(), Optional.empty(), 0, 0);
 
     /** The rates are estimates, so a smaller difference between them predicts nothing. */
     private static final double TOLERANCE = 1.1;
 
     public boolean isDelayed() {
-        return delay.filter(age -> age.compareTo(USUAL_DELAY) > 0).isPresent();
+        return delay.filter(age -> age.compareTo(KafkaProgress.USUAL_DELAY) > 0).isPresent();
     }
 
     /** Empty unless there is a backlog that clearly shrinks. */
@@ -40,13 +40,20 @@ public record Throughput(OptionalDouble rate, Optional<Long> backlog, Optional<D
             return "";
         }
         if (rate.getAsDouble() == 0) {
-            return backlog.orElse(0L) > 0 || isDelayed() ? "none finished" : "idle";
+            return backlog.orElse(0L) > 0 || running > 0 || isDelayed() ? "none finished" : "idle";
         }
         return Amounts.rate(rate.getAsDouble());
     }
 
     /** Says what waits, and how long it will take; empty if that is not known. */
     public String backlogText() {
+        return waitingText()
+                + (running == 0
+                        ? ""
+                        : " " + Plural.of(running, "row") + (running == 1 ? " is" : " are") + " still running.");
+    }
+
+    private String waitingText() {
         if (delay.isEmpty()) {
             return "";
         }

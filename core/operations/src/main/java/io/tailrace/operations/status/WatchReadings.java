@@ -41,7 +41,6 @@ final class WatchReadings implements Readings, AutoCloseable {
     private final Reading<KafkaProgress> progress;
     private final Optional<KafkaProgress> earlier;
     private final Map<String, Reading<Connection>> connections = new HashMap<>();
-    private final Map<String, Reading<Holds>> holds = new HashMap<>();
 
     /** @param earlier the progress at the look before this one */
     WatchReadings(TailraceConfig config, Reading<KafkaProgress> progress, Optional<KafkaProgress> earlier) {
@@ -67,11 +66,9 @@ final class WatchReadings implements Readings, AutoCloseable {
 
     @Override
     public Reading<Holds> holds(SourceConfig source) {
-        return holds.computeIfAbsent(
-                source.name(),
-                any -> progress.value()
-                        .map(now -> read(source, database -> Holds.read(config, source, now, database)))
-                        .orElseGet(Reading::pending));
+        return progress.value()
+                .map(now -> read(source, database -> Holds.read(config, source, now, database)))
+                .orElseGet(Reading::pending);
     }
 
     @Override

@@ -63,7 +63,8 @@ final class FoundRows {
             String stack = letter.headers().text(HeaderName.ERROR_STACK).orElse("");
             String error = (letter.errorClass().isEmpty() ? "" : letter.errorClass() + ": ") + letter.errorMessage();
             String whole = stack.startsWith(error) ? stack : (error + "\n" + stack).strip();
-            facts.progress = new RowProgress(state, letter.reason(), Optional.empty(), letter.attempts(), whole);
+            facts.progress = new RowProgress(state, letter.reason(), Optional.empty(), letter.attempts(), whole)
+                    .withRuns(facts.progress.runs());
             facts.rootCause =
                     isWhole ? Optional.empty() : Optional.of(letter.rootCause().text());
             facts.letterId = Optional.of(letter.letterId());

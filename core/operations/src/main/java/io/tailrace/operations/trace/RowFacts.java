@@ -14,6 +14,7 @@ import io.tailrace.contract.redact.SecretPaths;
 import io.tailrace.contract.redact.Secrets;
 import io.tailrace.operations.RowState;
 import io.tailrace.operations.StoredEvent;
+import io.tailrace.operations.command.Runs;
 import io.tailrace.operations.deadletter.RootCause;
 import io.tailrace.operations.trace.RowTrace.Step;
 import java.time.Duration;
@@ -52,7 +53,23 @@ final class RowFacts {
             at.ifPresent(time -> steps.putIfAbsent(text, new Step(time, kind, text)));
         }
 
+        /** Adds a step for each stored run. The first and the last failure stand in for runs that are not stored. */
         void failures(Optional<Instant> first, Optional<Instant> last) {
+            List<Runs.Run> runs = progress.runs().latest().stream()
+                    .filter(run -> run.ending() != Runs.Ending.COMPLETED)
+                    .toList();
+            for (Runs.Run run : runs) {
+                Step.Kind kind = run.ending() == Runs.Ending.SNOOZED ? Step.Kind.RAN : Step.Kind.FAILED;
+                step(kind, run.text(), Optional.of(run.endedAt()));
+            }
+            if (!runs.isEmpty()) {
+                Runs.Run oldest = runs.get(0);
+                step(
+                        Step.Kind.FAILED,
+                        "First failure",
+                        first.filter(at -> oldest.number() > 1 && at.isBefore(oldest.endedAt())));
+                return;
+            }
             boolean isSingle = progress.attempts() == 1
                     && first.isPresent()
                     && last.isPresent()

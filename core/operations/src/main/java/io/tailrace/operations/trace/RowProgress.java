@@ -1,6 +1,7 @@
 package io.tailrace.operations.trace;
 
 import io.tailrace.operations.RowState;
+import io.tailrace.operations.command.Runs;
 import io.tailrace.operations.deadletter.DeadLetter;
 import java.time.Instant;
 import java.util.Optional;
@@ -12,7 +13,8 @@ import java.util.Optional;
  * @param until when the wait ends; empty if no time is set
  * @param error the last error, without secrets; empty if there is none
  */
-public record RowProgress(RowState state, String detail, Optional<Instant> until, int attempts, String error) {
+public record RowProgress(
+        RowState state, String detail, Optional<Instant> until, int attempts, String error, Runs runs) {
 
     /** The detail of an unknown state if the raw topic was read to its end without finding the event. */
     public static final String NOT_CAPTURED = "not in Kafka";
@@ -20,20 +22,47 @@ public record RowProgress(RowState state, String detail, Optional<Instant> until
     /** The detail of an unknown state if only Kafka has the command. */
     static final String NOT_IN_TABLE = "deleted, erased or purged from its table";
 
+    /** For a row whose runs are not stored. */
+    public RowProgress(RowState state, String detail, Optional<Instant> until, int attempts, String error) {
+        this(state, detail, until, attempts, error, Runs.ofAttempts(attempts));
+    }
+
+    /** Whether the row takes long because its work does: it is leased or snoozed, and does not keep failing. */
+    public boolean isLongJob() {
+        return switch (state) {
+            case RUNNING -> until.isPresent() && !runsAfterFailures();
+            case RETRYING -> runs.isSnoozing();
+            default -> false;
+        };
+    }
+
+    /** Whether the row is running after several failures, the last of which ended its previous run. A replay starts afresh. */
+    public boolean runsAfterFailures() {
+        return state == RowState.RUNNING
+                && runs.isFailing()
+                && (attempts > 0 || runs.usesNoAttempts())
+                && attempts + runs.unavailable() > 1;
+    }
+
     static RowProgress of(RowState state) {
         return new RowProgress(state, "", Optional.empty(), 0, "");
     }
 
     RowProgress with(RowState other) {
-        return new RowProgress(other, detail, until, attempts, error);
+        return new RowProgress(other, detail, until, attempts, error, runs);
     }
 
     RowProgress with(RowState other, String otherDetail) {
-        return new RowProgress(other, otherDetail, until, attempts, error);
+        return new RowProgress(other, otherDetail, until, attempts, error, runs);
     }
 
     RowProgress withError(String other) {
-        return new RowProgress(state, detail, until, attempts, other);
+        return new RowProgress(state, detail, until, attempts, other, runs);
+    }
+
+    /** Takes the runs from a table, unless it has none. */
+    RowProgress withRuns(Runs stored) {
+        return stored.count() == 0 ? this : new RowProgress(state, detail, until, attempts, error, stored);
     }
 
     /** Keeps only the start of the error, because later lines often quote the row. */
@@ -43,6 +72,9 @@ public record RowProgress(RowState state, String detail, Optional<Instant> until
 
     /** Describes the state for an operator. */
     public String summary() {
+        if (state == RowState.RETRYING && runs.isSnoozing()) {
+            return "Snoozed by its handler";
+        }
         return detail.isEmpty() ? state.description() : state.description() + " (" + detail + ")";
     }
 }

@@ -30,7 +30,7 @@ public record RowTrace(String id, List<Row> rows, List<String> gaps) {
     /**
      * The way of a row through one channel.
      *
-     * @param steps oldest first; of the failed attempts only the first and the last are stored
+     * @param steps oldest first; of a handler's runs, only the last twenty are stored
      * @param queue the row's key, if the row is its head or waits behind its head
      * @param letterId identifies the dead letter, if the row is dead
      * @param rootCause of the last error, on one line; empty if there is none
@@ -50,6 +50,8 @@ public record RowTrace(String id, List<Row> rows, List<String> gaps) {
             /** The insert, whose time the application can set. */
             WRITTEN,
             FAILED,
+            /** A run ended with a snooze. */
+            RAN,
             /** The row became a dead letter after it had been replayed. */
             DIED_AGAIN,
             /** The text names the event's topics. */

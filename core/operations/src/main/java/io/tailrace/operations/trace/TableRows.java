@@ -13,6 +13,7 @@ import io.tailrace.operations.RowState;
 import io.tailrace.operations.StoredEvent;
 import io.tailrace.operations.command.CancelRequests;
 import io.tailrace.operations.command.LimitView;
+import io.tailrace.operations.command.Runs;
 import io.tailrace.operations.command.StateSql;
 import io.tailrace.operations.progress.KafkaProgress;
 import io.tailrace.postgres.Sql;
@@ -73,7 +74,8 @@ final class TableRows {
             coalesce(first_failed_at, greatest(created_at, run_at)) AS since, hold, tenant_id,
             (SELECT due FROM greatest(run_at, not_before) AS due
              WHERE due > created_at + interval '1 s' AND due <= coalesce(completed_at, now())) AS fell_due,
-            claimed_until > statement_timestamp() AS is_leased, %s AS state
+            claimed_until > statement_timestamp() AS is_leased, claim_token = id AND claimed_until IS NULL AS is_at_endpoint,
+            %s AS state, %s AS runs
             FROM found c, LATERAL (SELECT max(p.kind) AS pause FROM %s p
                                    WHERE p.subscription = c.subscription AND (p.name = c.hold OR %s)) paused""";
 
@@ -230,6 +232,7 @@ final class TableRows {
                         selection,
                         STATE.formatted(
                                 channel.equals(Topics.COMMANDS) ? states.ofCommand() : states.ofInboxRow(),
+                                states.runs("c.subscription"),
                                 tables.qualified("pause"),
                                 BreakerScope.sqlCovers("p.name", "c.name", "c.tenant_id")));
         List<Object> parameters = new ArrayList<>(List.of(channel, config.ceSource()));
@@ -334,15 +337,19 @@ final class TableRows {
     private static RowProgress progress(ResultSet row, String channel, LimitView limits) throws SQLException {
         RowState state = RowState.valueOf(row.getString("state"));
         boolean isLeased = state == RowState.RUNNING && row.getBoolean("is_leased");
+        boolean isAtEndpoint = state == RowState.RUNNING && row.getBoolean("is_at_endpoint");
         String detail = switch (state) {
             case DEAD, STOPPED -> text(row, "reason");
             case PAUSED -> PAUSE_CAUSES.getOrDefault(text(row, "pause"), "");
             case LIMITED -> describeLimits(row, channel, limits);
-            default -> isLeased ? "leased to an external handler" : "";
+            default -> isLeased ? "leased to an external handler" : isAtEndpoint ? "its endpoint is still working" : "";
         };
-        boolean isTimed = isLeased || state == RowState.SCHEDULED || state == RowState.RETRYING;
+        boolean isTimed = isLeased || isAtEndpoint || state == RowState.SCHEDULED || state == RowState.RETRYING;
         Optional<Instant> until = isTimed ? time(row, "until") : Optional.empty();
-        return new RowProgress(state, detail, until, row.getInt("attempts"), text(row, "error"));
+        int attempts = row.getInt("attempts");
+        Optional<Instant> succeededAt = time(row, "completed_at").filter(any -> state == RowState.COMPLETED);
+        Runs runs = Runs.parse(row.getString("runs"), attempts, succeededAt);
+        return new RowProgress(state, detail, until, attempts, text(row, "error"), runs);
     }
 
     private static String describeLimits(ResultSet row, String channel, LimitView limits) throws SQLException {

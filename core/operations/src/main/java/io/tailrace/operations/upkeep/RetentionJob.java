@@ -122,6 +122,7 @@ final class RetentionJob {
         step("purge", () -> purgeFinishedRows(connection));
         if (mayDeleteInsertTimes) {
             step("insert times", () -> RowPurger.deleteInsertTimes(connection, tables, scanner));
+            step("runs", () -> RowPurger.deleteRuns(connection, tables, scanner));
         }
         if (config.redact().scrubs() && !config.redact().events().isEmpty()) {
             step("secrets", this::warnOfKeptSecrets);

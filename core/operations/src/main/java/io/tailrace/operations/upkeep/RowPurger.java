@@ -4,6 +4,7 @@ import io.tailrace.contract.StopSignal;
 import io.tailrace.contract.failure.FailureKind;
 import io.tailrace.contract.failure.SqlStates;
 import io.tailrace.contract.name.TableNames;
+import io.tailrace.contract.name.Topics;
 import io.tailrace.operations.progress.EngineProgress.ReadHorizon;
 import io.tailrace.postgres.Sql;
 import java.sql.Array;
@@ -68,6 +69,14 @@ public final class RowPurger {
     private static final String DELETE_INSERT_TIMES = """
             DELETE FROM %s t WHERE t.ctid > ?::tid AND t.ctid < ?::tid
                 AND NOT EXISTS (SELECT FROM %s o WHERE o.id = t.id AND o.occurred_at = t.occurred_at)""";
+
+    private static final String DELETE_RUNS = """
+            DELETE FROM %s t WHERE t.ctid > ?::tid AND t.ctid < ?::tid AND NOT CASE t.channel
+                WHEN '%s' THEN EXISTS (SELECT FROM %s c WHERE c.id = t.id AND c.created_at = t.row_created_at OFFSET 0)
+                ELSE EXISTS (SELECT FROM %s d
+                    WHERE d.subscription = t.channel AND d.event_id = t.id AND d.created_at = t.row_created_at OFFSET 0) END""";
+
+    private static final String MAY_DELETE = "SELECT has_table_privilege(to_regclass(?)::oid, 'DELETE')";
 
     private static final String CANCEL_DEAD = """
             UPDATE ONLY %1$s d SET status = 'CANCELLED', completed_at = clock_timestamp(), hold = NULL
@@ -180,6 +189,19 @@ public final class RowPurger {
             Sql.run(connection, sql, range.after(), range.before());
             return Optional.empty();
         });
+    }
+
+    /** Deletes the runs of rows that are gone. An older schema has no such table. */
+    static void deleteRuns(Connection connection, TableNames names, TableScanner scanner) throws SQLException {
+        String log = names.qualified(TableNames.RUN_LOG);
+        if (Sql.isTrue(connection, MAY_DELETE, log)) {
+            String commands = names.qualified(names.internalCommand());
+            String sql = DELETE_RUNS.formatted(log, Topics.COMMANDS, commands, names.qualified(TableNames.DELIVERY));
+            scanner.scan(connection, log, range -> {
+                Sql.run(connection, sql, range.after(), range.before());
+                return Optional.empty();
+            });
+        }
     }
 
     /**

@@ -10,6 +10,7 @@ import io.tailrace.contract.record.Bytes;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.UUID;
 import java.util.stream.LongStream;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.junit.jupiter.api.Test;
@@ -36,8 +37,34 @@ class BacklogSampleTest {
         assertThat(estimate(OffsetMetadata.offsetOnly(0), Optional.of(billing))).isEqualTo(1_250);
     }
 
+    @Test
+    void findsLongJobsThatLieFarApart() {
+        var progress = new OffsetMetadata(true, 0, END, List.of(0L, 3_001L));
+        var sample =
+                new BacklogSample(new PartitionBacklog(progress, 0, OptionalLong.of(0), 1, END), Optional.empty(), 0);
+        LongStream.range(0, 1_000).forEach(offset -> sample.add(record(offset, "key-" + offset)));
+        assertThat(sample.front().restSinceMs()).as("before the second is read").isPresent();
+
+        assertThat(sample.front().skip()).hasValue(3_001);
+        sample.addToFront(record(3_001, "export"));
+        sample.addToFront(record(3_002, "export"));
+        sample.front().reached(END);
+
+        assertThat(sample.front().skip()).isEmpty();
+        assertThat(sample.front().restSinceMs()).isEmpty();
+        assertThat(sample.front().rows()).map(BacklogFront.Row::behind).containsExactly(0L, 1L);
+    }
+
+    private static ConsumerRecord<byte[], byte[]> record(long offset, String key) {
+        var record = new ConsumerRecord<>("rows", 0, offset, new byte[0], new byte[0]);
+        record.headers()
+                .add("ce_partitionkey", Bytes.utf8(key).array())
+                .add("ce_id", Bytes.utf8(new UUID(0, offset).toString()).array());
+        return record;
+    }
+
     private static double estimate(OffsetMetadata progress, Optional<SubscriptionConfig> subscription) {
-        var sample = new BacklogSample(new PartitionBacklog(progress, 0, OptionalLong.of(0), 1, END), subscription);
+        var sample = new BacklogSample(new PartitionBacklog(progress, 0, OptionalLong.of(0), 1, END), subscription, 0);
         for (int offset = 0; !sample.isFull(); offset++) {
             var record = new ConsumerRecord<>("rows", 0, offset, new byte[0], new byte[0]);
             record.headers()

@@ -13,6 +13,7 @@ import io.tailrace.operations.command.CommandCounts;
 import io.tailrace.operations.command.LimitView;
 import io.tailrace.operations.command.PauseAdmin;
 import io.tailrace.operations.command.PendingCommands;
+import io.tailrace.operations.command.Runs;
 import io.tailrace.operations.progress.BacklogFront;
 import io.tailrace.operations.schedule.ScheduleInfo;
 import io.tailrace.operations.trace.RowProgress;
@@ -22,6 +23,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -231,10 +233,10 @@ class StatusVerdictTest {
         shop.standing = List.of(EXECUTORS);
         assertThat(stalls()).containsExactly("Executor makes no progress");
 
-        shop.holds = new Holds(List.of(new Holds.Held(Topics.COMMANDS, ROW, Optional.empty())), List.of());
+        shop.holds = new Holds(List.of(new Holds.Held(Topics.COMMANDS, ROW, Optional.empty())), List.of(), List.of());
         assertThat(stalls()).isEmpty();
 
-        shop.holds = new Holds(List.of(), List.of(LIMIT));
+        shop.holds = new Holds(List.of(), List.of(), List.of(LIMIT));
         assertThat(stalls()).isEmpty();
         assertThat(remedies()).contains("the limit partner: rate 5/s").doesNotContain("workers");
     }
@@ -242,7 +244,8 @@ class StatusVerdictTest {
     @Test
     void aLockedRowIsAStallAlthoughOthersMove() {
         lateRows(100);
-        shop.holds = new Holds(List.of(new Holds.Held(Topics.COMMANDS, ROW, Optional.of("pid 7"))), List.of());
+        shop.holds =
+                new Holds(List.of(new Holds.Held(Topics.COMMANDS, ROW, Optional.of("pid 7"))), List.of(), List.of());
 
         assertThat(stalls()).containsExactly("Executor waits for a locked row");
         assertThat(remedies()).contains("pid 7", ROW.id().toString()).doesNotContain("workers");
@@ -250,7 +253,7 @@ class StatusVerdictTest {
 
     @Test
     void advisesWorkersOnlyIfMoreKeysWaitThanThereAreWorkers() {
-        shop.holds = new Holds(List.of(new Holds.Held(Topics.COMMANDS, ROW, Optional.empty())), List.of());
+        shop.holds = new Holds(List.of(new Holds.Held(Topics.COMMANDS, ROW, Optional.empty())), List.of(), List.of());
         lateRows(100);
         assertThat(remedies()).contains("add workers");
 
@@ -259,8 +262,82 @@ class StatusVerdictTest {
     }
 
     @Test
+    void aLongJobAndTheFewRowsBehindItAreNoBacklog() {
+        longJob(ROW.followedBy(2, 1_000), OptionalLong.empty());
+        shop.backlog = 4;
+
+        assertThat(executor().concern()).isEmpty();
+        assertThat(executor().throughput().backlogText()).isEqualTo("No backlog. 1 row is still running.");
+
+        shop.members = 0;
+        assertThat(stalls()).contains("Executor is not running");
+    }
+
+    @Test
+    void rowsBesideALongJobWaitForTheirOwnTime() {
+        shop.backlog = 21;
+        longJob(ROW, OptionalLong.of(325_000));
+        assertThat(executor().throughput().backlogText()).startsWith("About 20 rows on the way.");
+
+        longJob(ROW, OptionalLong.of(210_000));
+        assertThat(titles()).contains("Executor is 2 min behind");
+
+        longJob(ROW.followedBy(20, 150_000), OptionalLong.empty());
+        assertThat(titles()).contains("Executor is 3 min behind");
+    }
+
+    @Test
+    void aJobThatHasJustEndedIsNoStall() {
+        longJob(ROW, OptionalLong.empty());
+        shop.holds = new Holds(List.of(), shop.holds.rows(), List.of());
+        assertThat(executor().concern()).isEmpty();
+
+        shop.front = new BacklogFront(Map.of(), List.of(ROW.followedBy(1, 0)), 1, OptionalLong.empty());
+        assertThat(stalls()).contains("Executor makes no progress");
+    }
+
+    @Test
+    void retriesShowTheirRunsAndASnoozeIsNoRetry() {
+        shop.keys = List.of(key(RowState.RETRYING, 1, "1 0 9 snoozed 5"));
+        assertThat(titles()).containsExactly("All is well");
+
+        for (RowState state : List.of(RowState.RETRYING, RowState.RUNNING)) {
+            shop.keys = List.of(key(state, 0, "0 5 0 unavailable 5"));
+            assertThat(verdict().headline().details().get(0).text()).contains("5 failed runs that used no attempt");
+            assertThat(remedies()).contains("use no attempt").doesNotContain("run out");
+        }
+
+        shop.keys = List.of(key(RowState.RETRYING, 2, "2 0 0 failed 5"));
+        assertThat(remedies()).contains("before the attempts run out");
+
+        // A second try, and a replay.
+        shop.keys = List.of(key(RowState.RUNNING, 1, "1 0 0 failed 5"), key(RowState.RUNNING, 0, "5 0 0 failed 5"));
+        assertThat(titles()).containsExactly("All is well");
+    }
+
+    @Test
+    void namesACommandWithoutAKeyThatKeepsFailing() {
+        shop.commands = List.of(new PendingCommands.NameCounts("mail.send", CommandCounts.NONE, Duration.ZERO, 5));
+
+        assertThat(verdict().headline().details().get(0).text())
+                .isEqualTo("mail.send has a command with 5 failed runs");
+    }
+
+    private void longJob(BacklogFront.Row row, OptionalLong restSinceMs) {
+        shop.age = Duration.ofSeconds(330);
+        shop.standing = List.of(EXECUTORS);
+        shop.front = new BacklogFront(Map.of(), List.of(row), 1, restSinceMs);
+        shop.holds = new Holds(List.of(new Holds.Held(Topics.COMMANDS, row, Optional.empty())), List.of(), List.of());
+    }
+
+    private FlowReport.Stage executor() {
+        return verdict().flow().stages().get(2);
+    }
+
+    @Test
     void lateCommandsPointToTheirCause() {
-        shop.commands = List.of(new PendingCommands.NameCounts(ROW.name(), CommandCounts.NONE, Duration.ofMinutes(19)));
+        shop.commands =
+                List.of(new PendingCommands.NameCounts(ROW.name(), CommandCounts.NONE, Duration.ofMinutes(19), 0));
         assertThat(remedies()).contains("No part is behind").doesNotContain("workers");
 
         shop.isSlotActive = false;
@@ -269,7 +346,7 @@ class StatusVerdictTest {
                 .doesNotContain("workers");
 
         shop.isSlotActive = true;
-        shop.holds = new Holds(List.of(), List.of(LIMIT));
+        shop.holds = new Holds(List.of(), List.of(), List.of(LIMIT));
         assertThat(titles()).containsExactly("All is well");
     }
 
@@ -312,7 +389,7 @@ class StatusVerdictTest {
 
     private void lateRows(int keys) {
         shop.age = Duration.ofSeconds(330);
-        shop.front = new BacklogFront(Map.of(), List.of(ROW), keys);
+        shop.front = new BacklogFront(Map.of(), List.of(ROW.followedBy(50, 0)), keys, OptionalLong.empty());
     }
 
     private Stream<String> stalls() {
@@ -333,7 +410,17 @@ class StatusVerdictTest {
     }
 
     private static WaitingKey key(String key, RowState state, String detail) {
-        var progress = new RowProgress(state, detail, Optional.empty(), 1, "");
+        return key(key, new RowProgress(state, detail, Optional.empty(), 1, ""));
+    }
+
+    private static WaitingKey key(RowState state, int attempts, String runs) {
+        return key(
+                "k",
+                new RowProgress(
+                        state, "", Optional.of(NOW), attempts, "", Runs.parse(runs, attempts, Optional.empty())));
+    }
+
+    private static WaitingKey key(String key, RowProgress progress) {
         return new WaitingKey(
                 Topics.EVENTS,
                 "shop",

@@ -23,7 +23,11 @@ class ThroughputTest {
             """)
     void forecastsTheBacklog(double rate, double arrivals, long backlog, int delaySeconds, String expected) {
         Throughput throughput = new Throughput(
-                OptionalDouble.of(rate), Optional.of(backlog), Optional.of(Duration.ofSeconds(delaySeconds)), arrivals);
+                OptionalDouble.of(rate),
+                Optional.of(backlog),
+                Optional.of(Duration.ofSeconds(delaySeconds)),
+                arrivals,
+                0);
 
         assertThat(throughput.backlogText()).isEqualTo(expected);
     }

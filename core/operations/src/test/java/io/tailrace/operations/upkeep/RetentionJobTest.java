@@ -25,6 +25,7 @@ import io.tailrace.operations.progress.EngineProgress;
 import io.tailrace.operations.progress.EngineProgress.ReadHorizon;
 import io.tailrace.operations.replay.DeadLetterAdmin;
 import io.tailrace.operations.replay.Replay;
+import io.tailrace.postgres.Sql;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import io.tailrace.testkit.TopicReader;
@@ -80,6 +81,10 @@ class RetentionJobTest {
         tables.insertCommand(15, "PENDING", null, "now() - interval '8 days'");
         tables.insertCompletedInbox(21, "31 days");
         tables.insertCompletedInbox(22, "8 days");
+        stack.execute("""
+                INSERT INTO tailrace.run_log SELECT *, 1, 0, 0, ARRAY[now()], '{failed}' FROM (
+                    SELECT 'commands', id, created_at FROM tailrace.internal_command
+                    UNION ALL SELECT subscription, event_id, created_at FROM tailrace.delivery) rows""");
         // Of these received records, only the one whose event every table has forgotten may go.
         stack.execute("INSERT INTO tailrace.erased_event (id) VALUES ('%s')".formatted(id(23)));
         for (int event : List.of(2, 21, 22, 23)) {
@@ -111,6 +116,14 @@ class RetentionJobTest {
                             && counter("purged.rows", "table", "internal_command") == 2
                             && counter("purged.rows", "table", "inbound_record") == 1
                             && counter("purged.rows", "table", "delivery") == 1);
+            try (Connection connection = stack.connect()) {
+                await().atMost(TIMEOUT)
+                        .until(() -> Sql.list(
+                                        connection,
+                                        "SELECT id FROM tailrace.run_log ORDER BY 1",
+                                        row -> row.getString(1))
+                                .equals(List.of(id(13), id(14), id(15), id(22))));
+            }
         }
     }
 

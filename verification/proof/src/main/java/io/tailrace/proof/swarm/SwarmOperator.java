@@ -6,6 +6,7 @@ import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.NamePattern;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.embedded.harness.SqlRunner;
+import io.tailrace.operations.command.LeaseAdmin;
 import io.tailrace.operations.deadletter.DeadLetterFilter;
 import io.tailrace.operations.erase.Eraser;
 import io.tailrace.operations.erase.ErasureReport;
@@ -25,9 +26,11 @@ import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
+import java.util.UUID;
 
 /** Does what people do to rows that are under way, and tells the ledger what follows from it. Not thread-safe. */
 final class SwarmOperator implements AutoCloseable {
@@ -51,6 +54,7 @@ final class SwarmOperator implements AutoCloseable {
         RECONCILE,
         ERASE,
         SEEK,
+        END_LEASE,
         RESTART,
         RENAME
     }
@@ -69,6 +73,12 @@ final class SwarmOperator implements AutoCloseable {
     private static final String PAUSE_OR_RESUME = """
             SELECT tailrace.%1$s_commands('swarm.*'), tailrace.%1$s_events('%2$s'), tailrace.%1$s_events('%3$s'),
                 tailrace.%1$s_commands('swarm.*@tenant-0'), tailrace.%1$s_events('%2$s', '*@tenant-1')""";
+
+    private static final String LEASED =
+            "SELECT subscription, event_id FROM tailrace.delivery WHERE claimed_until > now() AND status = 'PENDING'";
+
+    /** A request that has had its effect cannot take another after its repetition, so its living holder may be fenced. */
+    private static final String HAS_EFFECT = " AND event_id IN (SELECT id FROM proof_swarm_effect)";
 
     private static final List<String> SCHEDULE_FUNCTIONS =
             List.of("pause_schedule", "resume_schedule", "run_schedule_now");
@@ -147,6 +157,7 @@ final class SwarmOperator implements AutoCloseable {
                         .run(Optional.empty(), false).stream().anyMatch(counts -> counts.pending() > 0);
             case ERASE -> erase(id);
             case SEEK -> seek();
+            case END_LEASE -> endLeases(HAS_EFFECT);
             case RESTART -> restart(random.nextInt(executors.size()));
             case RENAME -> rename();
         };
@@ -263,6 +274,16 @@ final class SwarmOperator implements AutoCloseable {
         return moves.stream().anyMatch(move -> move.skipped() + move.repeated() > 0);
     }
 
+    private boolean endLeases(String condition) throws SQLException {
+        LeaseAdmin leases = new LeaseAdmin(config.source());
+        boolean isDone = false;
+        for (var row : SqlRunner.list(
+                connection, LEASED + condition, each -> Map.entry(each.getString(1), each.getObject(2, UUID.class)))) {
+            isDone |= leases.end(row.getKey(), row.getValue()).isPresent();
+        }
+        return isDone;
+    }
+
     /** Leaves an executor alone that is still starting. */
     private boolean restart(int number) {
         if (!executors.get(number).hasReported(Health.State.READY.name())) {
@@ -274,7 +295,7 @@ final class SwarmOperator implements AutoCloseable {
     }
 
     /** Kills the executors, so that the new names also take over leases and unfinished records. */
-    private boolean rename() {
+    private boolean rename() throws SQLException {
         if (!executors.stream().allMatch(executor -> executor.hasReported(Health.State.READY.name()))) {
             return false;
         }
@@ -288,8 +309,12 @@ final class SwarmOperator implements AutoCloseable {
         executors.forEach(executor -> executor.awaitReport(Health.State.READY.name()));
     }
 
-    void killExecutors() {
+    /** Sometimes also ends their leases, which nobody holds then. */
+    void killExecutors() throws SQLException {
         executors.forEach(ProofProcess::kill);
+        if (random.nextBoolean()) {
+            endLeases("");
+        }
     }
 
     /** Replaces the killed executors, and takes over the names and the partition count that hold now. */

@@ -8,11 +8,14 @@ import static org.awaitility.Awaitility.await;
 import com.sun.net.httpserver.Headers;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
+import io.tailrace.contract.name.TableNames;
 import io.tailrace.operations.TimeWindow;
 import io.tailrace.operations.deadletter.DeadLetterFilter;
 import io.tailrace.operations.reconcile.Reconciliation;
 import io.tailrace.operations.replay.Replay;
 import io.tailrace.operations.subscription.SubscriptionRerun;
+import io.tailrace.schema.PartRoles;
+import io.tailrace.system.fixture.PipelineSettings;
 import io.tailrace.system.fixture.PipelineStage;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
@@ -22,6 +25,7 @@ import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.sql.SQLException;
 import java.time.Clock;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -34,6 +38,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -159,6 +164,38 @@ class SubscriptionWebhookTest {
         pipeline.app.insertEvent(SOLD, key, 2);
         expectFinished("1", "2");
         assertThat(count("attempts > 0")).isZero();
+    }
+
+    @Test
+    void aLongRequestIsNoBacklogAndTheOperatorCanEndItsLease() throws SQLException {
+        answer(503);
+        ANSWERS.add(held);
+        UUID id = pipeline.app.insertEvents(SOLD, key, 1, 1).get(0);
+        await().atMost(TIMEOUT).until(() -> REQUESTS.size() == 2);
+        await().atMost(TIMEOUT)
+                .pollInterval(Duration.ofSeconds(5))
+                .untilAsserted(() -> assertThat(pipeline.parts.run("status"))
+                        .containsPattern("Subscription crm .*No backlog. 1 row is still running"));
+        assertThat(pipeline.parts.run("trace " + id)).contains("none stuck", "after 1 failed run that used no attempt");
+
+        String operator = pipeline.stack.database() + "_operator";
+        String other = pipeline.stack.database() + "_part";
+        pipeline.stack.execute("CREATE ROLE %s LOGIN; CREATE ROLE %s".formatted(operator, other));
+        pipeline.stack.execute(new PartRoles(other, other, other, operator).grantScript(TableNames.DEFAULT));
+        UnaryOperator<PipelineSettings> asOperator = settings -> settings.with("source.user", operator);
+        assertThat(pipeline.parts.run(asOperator, "end-lease --dry-run " + id, 0))
+                .contains("would-be-ok", key);
+        assertThat(count("claimed_until > now()")).isEqualTo(1);
+        assertThat(pipeline.parts.run(asOperator, "end-lease " + id, 0)).contains(CRM, key);
+        assertThat(pipeline.parts.run(asOperator, "end-lease " + UUID.randomUUID(), 1))
+                .contains("not-leased");
+
+        // The holder is alive here, and its late success must not count.
+        held.complete(204);
+        expectFinished("1", "1", "1");
+        assertThat(count("attempts = 1 AND starts_with(last_error, 'ClaimExpired')"))
+                .isEqualTo(1);
+        assertThat(pipeline.parts.run(asOperator, "trace " + id, 0)).contains("Run 2 failed");
     }
 
     @Test
