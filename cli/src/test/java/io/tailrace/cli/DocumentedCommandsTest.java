@@ -75,7 +75,7 @@ class DocumentedCommandsTest {
     @TempDir
     Path directory;
 
-    /** Skips rights.md, which needs server-wide roles. The setup tests run that page. */
+    /** Skips the pages that need server-wide roles. The setup tests run those. */
     @Test
     void everySqlExampleRuns(Stack stack) throws Exception {
         run(stack, "db migrate --grant-to shop_app --partition-outbox");
@@ -85,7 +85,7 @@ class DocumentedCommandsTest {
         String columns = queryString(
                 stack, "SELECT array_to_string(attnames, ',') FROM pg_publication_tables WHERE tablename = 'outbox'");
         for (Path page : documents()) {
-            if (page.endsWith("rights.md")) {
+            if (page.endsWith("rights.md") || page.endsWith("production.md")) {
                 continue;
             }
             for (String sql : examples(SQL, page)) {

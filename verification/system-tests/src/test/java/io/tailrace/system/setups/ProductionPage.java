@@ -76,6 +76,9 @@ final class ProductionPage {
         broker.runScript(runUpToPipe("tailrace config print acls"), "kafka-acls.sh", AclCommand::main);
 
         runAndCompare("tailrace db migrate");
+        execute("SET ROLE store_app; SELECT tailrace.begin_delivery('jobs', gen_random_uuid())");
+        execute(block("CREATE ROLE"));
+        execute("SET ROLE store_app_backup; SELECT FROM tailrace.schema_version");
         programs.startServer("production", shell("exec " + block("tailrace run")), "");
         await().atMost(ExternalPrograms.TIMEOUT)
                 .ignoreExceptions()
