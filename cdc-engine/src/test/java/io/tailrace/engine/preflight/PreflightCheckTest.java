@@ -47,6 +47,12 @@ class PreflightCheckTest {
     }
 
     @Test
+    void firstStartHonoursTheRefusalOfAMigration() {
+        Owner owner = new Owner("shop", "slot", "pub", Optional.of(0x100L), false, "earlier rows");
+        assertThat(refusal(new StateBuilder().owner(owner), Optional.empty())).contains("earlier rows");
+    }
+
+    @Test
     void checksServerSettings() {
         assertThat(singleProblem(new StateBuilder().walLevel("replica")))
                 .contains("wal_level is replica. Set wal_level = logical");
