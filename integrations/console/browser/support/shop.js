@@ -22,7 +22,7 @@ const DEAD = [
   ['crm.merge', 2, 'both contacts are deleted'],
 ];
 
-export const COMMANDS = [...DEAD.map(([name]) => name), 'billing.charge', 'ledger.post', 'mail.remind', 'note.send', 'report.build', 'report.yearly', 'sales.confirm'];
+export const COMMANDS = [...DEAD.map(([name]) => name), 'billing.charge', 'export.poll', 'ledger.post', 'mail.bulk', 'mail.remind', 'note.send', 'report.build', 'report.yearly', 'sales.confirm'];
 
 export const sql = (text, ...values) => sqlOn(process.env.SHOP_PORT, text, ...values);
 

@@ -1,5 +1,5 @@
 import {button, expect, fact, link, menu, notice, open, photograph, rows, tab, test} from '../support/fixtures.js';
-import {MARKUP, commands, declare, effects, schedule, sql} from '../support/shop.js';
+import {MARKUP, commands, declare, delay, effects, repair, schedule, sql} from '../support/shop.js';
 
 test('run now, reschedule and cancel, and the log of who did it', async ({page}) => {
   const name = 'mail.remind';
@@ -29,13 +29,13 @@ test('run now, reschedule and cancel, and the log of who did it', async ({page})
   await expect(rows(page, 'commands cancel')).toContainText(`sent by post ${MARKUP}`);
 });
 
-test('a running command can only be cancelled, and then shows that it will not be retried', async ({page}) => {
+test('a running command that is cancelled shows that it will not be retried', async ({page}) => {
   const name = 'video.encode';
   const [{id}] = await schedule(name, 1, '1 day');
   await sql("UPDATE tailrace.internal_command SET claim_token = gen_random_uuid(), claimed_until = now() + interval '1 hour' WHERE id = $1", id);
   await open(page, `commands?name=${name}`);
   await link(rows(page, id), 'Cancel…').click();
-  await expect(page.getByRole('main').getByRole('button')).toHaveText(['Cancel command']);
+  await expect(page.getByRole('main').getByRole('button')).toHaveText(['Cancel command', 'End lease']);
   await photograph(page, 'command-running');
   await button(page, 'Cancel command').click();
 
@@ -46,6 +46,34 @@ test('a running command can only be cancelled, and then shows that it will not b
   await link(page, id).click();
   await expect(page.locator('.story-state')).toContainText('will not be retried');
   await expect(link(page, 'Cancel…')).toHaveCount(0);
+});
+
+test("a job's page lists its runs, and gives them the axis", async ({page}) => {
+  const name = 'export.poll';
+  await delay(name);
+  const [{id}] = await schedule(name, 1);
+  await open(page, `row?id=${id}`);
+  await expect(page.locator('.timeline')).toContainText('Run 3 snoozed');
+  await repair(name);
+  await expect(page.locator('.timeline')).toContainText(/Run 1 snoozed.*Run 2 snoozed.*Run 3 snoozed.*Completed.*\d+ runs, with \d+ snoozes/s);
+  await expect(page.locator('.story .cut')).toHaveCount(0);
+  await photograph(page, 'row-runs');
+});
+
+test('pause one tenant, while another runs', async ({page}) => {
+  const name = 'mail.bulk';
+  await open(page, 'names');
+  await page.getByLabel(/^Name/).fill('mail.b*');
+  await page.getByLabel('Only for the tenant').fill('north');
+  await button(page, 'Pause').click();
+  await expect(rows(page, 'mail.b*')).toContainText('tenant north');
+  // Executors notice a pause within a second.
+  await sql("INSERT INTO tailrace.internal_command (command_name, tenant_id, run_at) SELECT $1, unnest('{north,south}'::text[]), now() + interval '3 s'", name);
+  await expect(rows(page, 'mail.b*').locator('[data-label=Waiting]')).toHaveText('1');
+  await expect.poll(() => effects(name)).toBe(1);
+  await photograph(page, 'names-tenant');
+  await button(rows(page, 'mail.b*'), 'Resume').click();
+  await expect.poll(() => effects(name)).toBe(2);
 });
 
 test('cancel the selected commands, and then all', async ({page}) => {

@@ -19,6 +19,7 @@ import io.tailrace.console.web.Request;
 import io.tailrace.console.web.Routes;
 import io.tailrace.console.web.Ui;
 import io.tailrace.console.web.Visit;
+import io.tailrace.contract.name.Topics;
 import io.tailrace.operations.OperatorDatabase;
 import io.tailrace.operations.OperatorLog;
 import io.tailrace.operations.RowState;
@@ -27,6 +28,8 @@ import io.tailrace.operations.command.CancelRequests;
 import io.tailrace.operations.command.Cancellation;
 import io.tailrace.operations.command.CommandAdmin;
 import io.tailrace.operations.command.CommandInfo;
+import io.tailrace.operations.command.LeaseAdmin;
+import io.tailrace.operations.command.LeaseAdmin.Lease;
 import j2html.tags.DomContent;
 import java.time.DateTimeException;
 import java.time.Instant;
@@ -40,14 +43,16 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.BiFunction;
+import java.util.stream.Stream;
 
-/** The console page that runs, reschedules or cancels one command. Cancelling cannot be undone, so the page names it. */
+/** The console page that runs, reschedules or cancels one command, or ends its lease. Cancelling cannot be undone, so the page names it. */
 record CommandChangePage(Backend backend) {
 
     void register(Routes routes) {
         routes.page("command", this::show);
         routes.action("command-run-now", request -> change(request, "run-now", "is due now", CommandAdmin::runNow));
         routes.action("command-cancel", this::cancel);
+        routes.action("command-end-lease", this::endLease);
         routes.action("command-reschedule", request -> {
             OffsetDateTime at = dueTime(request);
             return change(
@@ -106,15 +111,49 @@ record CommandChangePage(Backend backend) {
                                         "Tenant",
                                         row.tenant().map(Ui::tenantLink).orElse(text("none"))),
                                 Ui.fact("State", state(row.state(), isCancelRequested)),
+                                Ui.fact(
+                                        "Runs",
+                                        text(RowDetails.runs(
+                                                row.state(), row.delivery().runs()))),
                                 Ui.fact("Run at", time(row.timing().runAt()))))
                 .condWith(
                         row.status() == CommandInfo.Status.PENDING && !visit.readOnly() && !isCancelRequested,
-                        forms(visit, source, row));
+                        forms(visit, source, row))
+                .with(leaseForm(visit, source, row));
+    }
+
+    private Stream<DomContent> leaseForm(Visit visit, SourceChoice source, CommandInfo row) {
+        if (row.state() != RowState.RUNNING || visit.readOnly()) {
+            return Stream.empty();
+        }
+        Snapshot<List<Lease>> leases = backend.fromDatabase(
+                source.config(),
+                List.<Object>of("lease", row.id()),
+                () -> new LeaseAdmin(source.config()).find(List.of(Topics.COMMANDS), row.id()));
+        return visit.read(leases).orElse(List.of()).stream()
+                .map(lease -> section(
+                                h2("End the lease"),
+                                p(
+                                        "This frees the key of a command whose executor was killed. Check first that the work has stopped, or it may overlap with the key's next run."
+                                                + (lease.usesAttempt()
+                                                        ? " It uses an attempt, so the command becomes a dead letter if that was its last."
+                                                        : "")),
+                                visit.action(
+                                        "command-end-lease",
+                                        "End lease",
+                                        fields(visit, source, row),
+                                        Ui.field(visit.request(), "Why", "why")))
+                        .withClasses("card", "decision"));
+    }
+
+    private static Map<String, String> fields(Visit visit, SourceChoice source, CommandInfo row) {
+        Map<String, String> fields = source.with(CommandPages.listFilter(visit.request()));
+        fields.putAll(Map.of("id", row.id().toString(), "name", row.name()));
+        return fields;
     }
 
     private static DomContent forms(Visit visit, SourceChoice source, CommandInfo row) {
-        Map<String, String> fields = source.with(CommandPages.listFilter(visit.request()));
-        fields.putAll(Map.of("id", row.id().toString(), "name", row.name()));
+        Map<String, String> fields = fields(visit, source, row);
         boolean isRunning = row.state() == RowState.RUNNING;
         DomContent why = Ui.field(visit.request(), "Why", "why");
         DomContent at = label(
@@ -160,10 +199,19 @@ record CommandChangePage(Backend backend) {
         CommandAdmin.ActionResult result = cancellation.result();
         return report(
                 request,
-                "cancel",
-                result,
+                "commands cancel",
+                result.text(),
                 cancellation.explanation().orElse(outcome(result, "is cancelled")),
-                cancellation.isRemembered());
+                result == CommandAdmin.ActionResult.OK || cancellation.isRemembered());
+    }
+
+    private Routes.ActionResult endLease(Request request) {
+        boolean isEnded = new LeaseAdmin(SourceChoice.of(backend, request).config())
+                .end(Topics.COMMANDS, parseId(request))
+                .isPresent();
+        return isEnded
+                ? report(request, "end-lease", "ok", "is no longer leased", true)
+                : report(request, "end-lease", "not-leased", "has no lease, so it was not changed", false);
     }
 
     private Routes.ActionResult change(
@@ -172,7 +220,12 @@ record CommandChangePage(Backend backend) {
             String effect,
             BiFunction<CommandAdmin, UUID, CommandAdmin.ActionResult> action) {
         CommandAdmin.ActionResult result = action.apply(admin(request), parseId(request));
-        return report(request, verb, result, outcome(result, effect), false);
+        return report(
+                request,
+                "commands " + verb,
+                result.text(),
+                outcome(result, effect),
+                result == CommandAdmin.ActionResult.OK);
     }
 
     private CommandAdmin admin(Request request) {
@@ -190,23 +243,22 @@ record CommandChangePage(Backend backend) {
     }
 
     /** Logs an action, and returns to the list from which it came. */
-    private Routes.ActionResult report(
-            Request request, String verb, CommandAdmin.ActionResult result, String outcome, boolean isRemembered) {
+    private Routes.ActionResult report(Request request, String verb, String result, String outcome, boolean isDone) {
         SourceChoice source = SourceChoice.of(backend, request);
         UUID id = parseId(request);
         new OperatorLog(backend.config())
                 .record(
                         request.user(),
-                        "commands " + verb,
+                        verb,
                         id + source.suffix(),
-                        result.text(),
+                        result,
                         request.parameter("why").orElse(""));
         return new Routes.ActionResult(
                 request.parameter("replays")
                         .map(ids -> Ui.address("replays", Map.of("id", ids)))
                         .orElseGet(() -> Ui.address("commands", source.with(CommandPages.listFilter(request)))),
                 "Command " + id + " " + outcome + ".",
-                result == CommandAdmin.ActionResult.OK || isRemembered);
+                isDone);
     }
 
     private static UUID parseId(Request request) {

@@ -20,11 +20,13 @@ import io.tailrace.console.data.Backend;
 import io.tailrace.console.web.Ui;
 import io.tailrace.console.web.Ui.Tone;
 import io.tailrace.console.web.Visit;
+import io.tailrace.contract.Plural;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.operations.DurationText;
 import io.tailrace.operations.RowState;
 import io.tailrace.operations.command.CancelRequests;
+import io.tailrace.operations.command.Runs;
 import io.tailrace.operations.search.Story;
 import io.tailrace.operations.trace.PayloadText;
 import io.tailrace.operations.trace.RowProgress;
@@ -160,8 +162,15 @@ final class RowDetails {
                 .condWith(!label.equalsIgnoreCase(progress.summary()), text(" " + progress.summary()))
                 .with(progress.until().stream().map(time -> div(text(prefix), Ui.time(time))))
                 .condWith(
-                        progress.attempts() > 0,
-                        div("Failed attempts: " + progress.attempts()).withClass("sub"));
+                        !progress.runs().summary().isEmpty(),
+                        div(runs(progress.state(), progress.runs())).withClass("sub"));
+    }
+
+    /** Such as "Run 5, after 4 failed attempts", or "3 runs, with 2 failed attempts". */
+    static String runs(RowState state, Runs runs) {
+        boolean isRunning = state == RowState.RUNNING && !runs.isSnoozing();
+        String count = isRunning ? "Run " + Ui.number(runs.count() + 1) : Plural.of(runs.count(), "run");
+        return runs.summary().isEmpty() ? count : count + (isRunning ? ", after " : ", with ") + runs.summary();
     }
 
     static Tone tone(RowState state) {

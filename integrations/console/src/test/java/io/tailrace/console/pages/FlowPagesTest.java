@@ -131,6 +131,9 @@ class FlowPagesTest {
             shows(console, "commands", command, "will not be retried", "--tenant=north");
             shows(console, "command", command, "cancellation requested");
             assertThat(send(console, "GET", "command", command).body()).doesNotContain("command-cancel");
+            shows(console, "command", command, "Run 1", "It uses an attempt");
+            send(console, "POST", "command-end-lease", command);
+            shows(console, "command", command, ">due</span>");
             shows(console, "commands", "name=<b>&tenant=south", "No pending command matches");
             shows(console, "commands", "tenant=south&state=running", "No running command was found");
 
