@@ -57,7 +57,7 @@ class EndpointWindowTest {
     void executorsDoNotLengthenEachOthersQueues(int executors) {
         SimulatedEndpoint shop = server(3, TEN_MINUTES);
         IntStream.range(0, executors)
-                .forEach(any -> shop.commands(shop.executor()).add(600, 3, about(2_000)));
+                .forEach(any -> shop.commands(shop.executor()).add(3_000 / executors, 3, about(2_000)));
         shop.finish();
 
         assertThat(shop.longestRequest).isLessThan(10_500);
@@ -96,6 +96,18 @@ class EndpointWindowTest {
         large.finish();
 
         assertThat(executor.window()).isGreaterThanOrEqualTo(24);
+    }
+
+    @Test
+    void answerThatOvertakesSlowOnesShowsThatTheyHaveNotQueued() {
+        SimulatedEndpoint large = server(200, 10_000);
+        Endpoint executor = large.executor();
+        Channel commands = large.commands(executor);
+        large.finish(commands.add(4, 1, () -> 1_000));
+        AtomicInteger sent = new AtomicInteger();
+        large.finish(commands.add(24, 1, () -> sent.incrementAndGet() % 4 == 0 ? 1_000 : 3_000 + 130L * sent.get()));
+
+        assertThat(executor.window()).isGreaterThan(2);
     }
 
     @Test
