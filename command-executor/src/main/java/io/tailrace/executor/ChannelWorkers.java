@@ -117,7 +117,7 @@ final class ChannelWorkers implements AutoCloseable {
                 "executor-announcer", Duration.ZERO, RECORD_DEAD_LETTERS_INTERVAL, replies::recordDeadLetters));
         closeOnStop(watchdog);
         WorkerCounts workers = handlers.hasWebhook()
-                ? WorkerCounts.ofOneReceiver(config.executor().workers())
+                ? WorkerCounts.ofOneWebhook(config.executor().workers())
                 : WorkerCounts.of(
                         config.executor().workers(),
                         handlers.handlers().transactions().isPresent());

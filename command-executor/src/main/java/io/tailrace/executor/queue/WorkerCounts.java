@@ -9,11 +9,11 @@ package io.tailrace.executor.queue;
  * @param regular the workers for any transactional handler
  * @param spare further workers for transactional handlers
  * @param external the workers that each name with an external handler has for itself
- * @param hasOneReceiver whether all names go to one webhook, and therefore share their workers as transactional ones do
+ * @param hasOneWebhook whether all names go to one webhook, and therefore share their workers as transactional ones do
  */
-public record WorkerCounts(int regular, int spare, int external, boolean hasOneReceiver) {
+public record WorkerCounts(int regular, int spare, int external, boolean hasOneWebhook) {
 
-    /** Bounds the threads, if many receivers hang at once. */
+    /** Bounds the threads, if many endpoints hang at once. */
     private static final int BUSY_EXTERNAL_NAMES = 32;
 
     /** The rows for which a worker is free, from the most to the fewest. */
@@ -42,7 +42,7 @@ public record WorkerCounts(int regular, int spare, int external, boolean hasOneR
     }
 
     /** For a subscription with a webhook. */
-    public static WorkerCounts ofOneReceiver(int workers) {
+    public static WorkerCounts ofOneWebhook(int workers) {
         return new WorkerCounts(workers, workers / 2, workers, true);
     }
 
@@ -68,7 +68,7 @@ public record WorkerCounts(int regular, int spare, int external, boolean hasOneR
     }
 
     Room forExternal(int running, int runningOfName, boolean hasSlowRun) {
-        if (hasOneReceiver) {
+        if (hasOneWebhook) {
             return forTransactional(running, runningOfName, hasSlowRun);
         }
         return running >= BUSY_EXTERNAL_NAMES * external

@@ -217,8 +217,8 @@ class SchedulerTest {
     }
 
     @Test
-    void namesOfOneReceiverShareItsWorkers() {
-        try (SimulatedWorkers shared = new SimulatedWorkers(WorkerCounts.ofOneReceiver(8))) {
+    void namesOfOneWebhookShareItsWorkers() {
+        try (SimulatedWorkers shared = new SimulatedWorkers(WorkerCounts.ofOneWebhook(8))) {
             IntStream.range(0, 20).forEach(name -> shared.add(new Flow("hook." + name, null), 10, 1, HANGS));
             shared.run(1000);
             assertThat(shared.mostRunning).isBetween(8, 12);

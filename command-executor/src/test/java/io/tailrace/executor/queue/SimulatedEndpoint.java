@@ -80,7 +80,7 @@ final class SimulatedEndpoint implements AutoCloseable {
     }
 
     Channel subscription(Endpoint executor) {
-        return new Channel("crm", WorkerCounts.ofOneReceiver(4), executor);
+        return new Channel("crm", WorkerCounts.ofOneWebhook(4), executor);
     }
 
     final class Channel {
