@@ -91,7 +91,7 @@ class SharedEndpointTest {
                                 "user",
                                 "postgres"),
                 "kafka", Map.of("bootstrap-servers", stack.bootstrapServers()),
-                "topics", Map.of("partitions", 2),
+                "topics", Map.of("partitions", "2", "raw-retention", "14d"),
                 "executor", Map.of("webhooks", Map.of("jobs.*", jobs), "stop-timeout", "1s"),
                 "subscriptions",
                         Map.of("crm", Map.of("events", List.of("shop.*"), "from", "earliest", "webhook", events))));
