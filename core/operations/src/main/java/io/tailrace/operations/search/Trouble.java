@@ -10,6 +10,7 @@ import io.tailrace.operations.trace.RowProgress;
 import io.tailrace.operations.trace.WaitingKey;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -23,7 +24,7 @@ import java.util.stream.Stream;
  */
 public record Trouble(Story.Line line, String remedy, List<String> command) {
 
-    /** Every row passes through some states. It is stuck in one of them only after this time. */
+    /** Every row passes through some states. It is stuck in one of them only after this time, or a longer handler timeout. */
     private static final Duration PATIENCE = Duration.ofMinutes(1);
 
     /** Worst first. A state that is caused by another comes after it. */
@@ -80,7 +81,10 @@ public record Trouble(Story.Line line, String remedy, List<String> command) {
         RowProgress cause = line.state() == RowState.BLOCKED
                 ? head(line).progress()
                 : line.delivery().progress();
-        boolean isOverdue = !USUAL.contains(cause.state()) || age.compareTo(PATIENCE) > 0;
+        Duration patience = cause.state() == RowState.RUNNING
+                ? Collections.max(List.of(PATIENCE, config.executor().handlerTimeout()))
+                : PATIENCE;
+        boolean isOverdue = !USUAL.contains(cause.state()) || age.compareTo(patience) > 0;
         return STUCK.contains(line.state()) && !cause.isLongJob() && (isOverdue || cause.runsAfterFailures());
     }
 
