@@ -218,7 +218,7 @@ class PausedCommandNamesTest {
             CommandExecutor old = shop.executor(EffectHandlers.succeeding("shop.bill"));
             UUID early = shop.sendDue("shop.ship", "o-1");
             shop.repliesTo(early, 1);
-            assertPaused(shop, early);
+            assertThat(shop.row(early)).containsEntry("hold", "shop.ship");
             old.close();
 
             Duration minute = Duration.ofMinutes(1);
