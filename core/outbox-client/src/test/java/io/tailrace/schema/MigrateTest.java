@@ -77,6 +77,7 @@ class MigrateTest {
                         "applied R messages",
                         "applied R deletions",
                         "applied R cancel_requests",
+                        "applied R outcomes",
                         "applied R command_claims",
                         "applied R external_claims",
                         "applied R dedup_keys",
