@@ -14,7 +14,7 @@ has_browser() { has "${CHROMIUM:-chromium}"; }
 # A failed download ends the run. Without apt-get, each step reports what it lacks.
 install_tools() {
     local missing
-    PATH=$work/prometheus/usr/bin:$work/kubernetes/bin:$work/node/bin:$PATH
+    PATH=$work/prometheus/usr/bin:$work/kubernetes/bin:$work/node/bin:$work/nginx/usr/sbin:$PATH
     # Debian 12's Node.js is too old for the example.
     if wanted examples && has micromamba && [[ ! $(node --version 2>/dev/null) =~ ^v[2-9][0-9] ]]; then
         micromamba create -y -q -p "$work/node" -c conda-forge nodejs=22
@@ -27,7 +27,7 @@ install_tools() {
     fi
     has apt-get || return 0
     mapfile -t missing < <(missing_packages)
-    if [ ${#missing[@]} -gt 0 ] || needs_prometheus || needs_podman || { wanted browser && ! has_browser; }; then
+    if [ ${#missing[@]} -gt 0 ] || needs_prometheus || needs_nginx || needs_podman || { wanted browser && ! has_browser; }; then
         "${apt_get[@]}" update
     fi
     if [ ${#missing[@]} -gt 0 ]; then
@@ -37,6 +37,10 @@ install_tools() {
     if needs_prometheus; then
         # Unpacking it starts no service.
         (cd "$work" && apt-get download -q prometheus && dpkg-deb -x prometheus_*.deb prometheus)
+    fi
+    if needs_nginx; then
+        # The program is in one of these two packages, depending on the release.
+        (cd "$work" && apt-get download -q nginx nginx-light && for deb in nginx*.deb; do dpkg-deb -x "$deb" nginx; done)
     fi
 }
 
@@ -51,6 +55,11 @@ missing_packages() {
     fi
     if wanted examples; then
         has kcat || echo kcat
+    fi
+    # For the example in Python, which the tutorial uses too.
+    if wanted examples long-others || module_runs TutorialTest; then
+        /usr/bin/python3 -c 'import django, psycopg2' 2>/dev/null || printf '%s\n' python3-django python3-psycopg2
+        [ -x /usr/bin/gunicorn ] || echo gunicorn
     fi
     if runs_server_tests; then
         [ -x /usr/sbin/pgbouncer ] || echo pgbouncer
@@ -74,7 +83,11 @@ missing_packages() {
 
 runs_server_tests() { [ -n "$module" ] || wanted server-tests setups "${long_steps[@]}"; }
 
-runs_major_upgrade() { wanted long-changes || { [ -n "$module" ] && [[ $(tests_of_module "$module") == *MajorUpgradeTest* ]]; }; }
+module_runs() { [ -n "$module" ] && [[ $(tests_of_module "$module") == *"$1"* ]]; }
+
+runs_major_upgrade() { wanted long-changes || module_runs MajorUpgradeTest; }
+
+needs_nginx() { wanted examples && ! has nginx && [ ! -x /usr/sbin/nginx ]; }
 
 # For the tests of the alerts and of the autoscaler's query.
 needs_prometheus() { { runs_server_tests || wanted kubernetes; } && ! { has prometheus && has promtool; }; }

@@ -124,6 +124,10 @@
                     <include name="examples/node/*.md"/>
                     <include name="examples/node/*.sql"/>
                     <include name="examples/node/*.yml"/>
+                    <include name="examples/python/**/*.py"/>
+                    <include name="examples/python/*.md"/>
+                    <include name="examples/python/*.yml"/>
+                    <exclude name="examples/python/checks/**"/>
                   </fileset>
                 </copy>
                 <!-- The manual also links to source files, which are not in the package. -->

@@ -1,7 +1,10 @@
 package io.tailrace.cli.dev;
 
+import static java.nio.file.StandardOpenOption.APPEND;
+import static java.nio.file.StandardOpenOption.CREATE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.tailrace.cli.dev.Terminal.Job;
 import io.tailrace.cli.options.ConfigOption;
@@ -29,13 +32,22 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("servers")
 class TutorialTest {
 
-    /** The kinds of step: a file to save, variables to set, a command with its output, and a page of the console. */
+    /**
+     * The kinds of step: a file to save or extend, variables to set, a command with its output, commands that print
+     * nothing, and a page of the console.
+     */
     private static final Pattern STEP = Pattern.compile(String.join(
             "|",
-            "`(?<file>\\w+\\.java)`[^`]*```java\n(?<source>[^`]*)```",
+            "`(?<file>[\\w/]+\\.(?:java|py))`[^`]*```(?:java|python)\n(?<source>[^`]*)```",
             "```sh\n(?<exports>(?:export .*\n)+)```",
             "```sh\n(?<command>[^`]*)```\n\n```text\n(?<output>(?s:.*?\n))```",
+            "```sh\n(?<silent>[^`]*)```",
             "<(?<address>http://[^>]+)>(?<paragraph>(?s:.*?))\n\n"));
+
+    /** The rest of the page needs only the variables of the first step. */
+    private static final String WITHOUT_JAVA = "\n## Without Java\n";
+
+    private static final Pattern SERVER = Pattern.compile("tailrace dev|gunicorn");
 
     /** These verbs change nothing, so they are repeated until the parts have caught up, as a reader would. */
     private static final Pattern LOOKING_VERB = Pattern.compile("tailrace (rows|trace|verify)\\b");
@@ -46,6 +58,8 @@ class TutorialTest {
 
     private static final int CONSOLE_PORT = 9480;
 
+    private static final int SHOP_PORT = 8000;
+
     @TempDir
     Path home;
 
@@ -53,23 +67,60 @@ class TutorialTest {
     @Tag("ci")
     void everyStepPrintsWhatThePageShows() throws Exception {
         Path folder = Files.createDirectory(home.resolve("shop"));
-        String page = withFreePorts(Files.readString(Repository.path("docs/start.md")), folder);
+        String page = Files.readString(Repository.path("docs/start.md"));
+
+        try (Terminal terminal = new Terminal(home, folder)) {
+            follow(withFreePorts(page.substring(0, page.indexOf(WITHOUT_JAVA)), folder), terminal, folder);
+        }
+    }
+
+    @Test
+    @Tag("long")
+    void readerWithoutJavaRunsAndTestsAJob() throws Exception {
+        assumeTrue(hasDjango(), "needs Debian's python3-django, python3-psycopg2 and gunicorn");
+        Path folder = Files.createDirectory(home.resolve("shop"));
+        int shop = LocalPorts.findFree();
+        String page = Files.readString(Repository.path("docs/start.md"));
+        String section = page.substring(page.indexOf(WITHOUT_JAVA)).replace(":" + SHOP_PORT, ":" + shop);
+        assertThat(section).doesNotContain("```java");
+        Matcher variables = STEP.matcher(page);
+        assertThat(variables.find()).isTrue();
+
+        try (Terminal terminal = new Terminal(home, folder)) {
+            Files.createSymbolicLink(home.resolve("tailrace/examples"), Repository.path("examples"));
+            // The first Python on the PATH may be another than Debian's.
+            terminal.export("""
+                    export PATH="$JAVA_HOME/bin:/usr/bin:$PATH"
+                    export PGHOST=127.0.0.1 PGPORT=%d PGDATABASE=app PGUSER=postgres KAFKA_BOOTSTRAP_SERVERS=127.0.0.1:%d
+                    export SHOP_URL=http://127.0.0.1:%d
+                    """.formatted(LocalPorts.findFree(), LocalPorts.findFree(), shop));
+            follow(variables.group() + section, terminal, folder);
+        }
+    }
+
+    private static boolean hasDjango() throws IOException, InterruptedException {
+        ProcessBuilder probe = new ProcessBuilder("sh", "-c", "/usr/bin/python3 -c 'import django, psycopg2'");
+        return Files.isExecutable(Path.of("/usr/bin/gunicorn")) && probe.start().waitFor() == 0;
+    }
+
+    private static void follow(String page, Terminal terminal, Path folder) throws Exception {
         assertThat(STEP.matcher(page).replaceAll(""))
                 .as("the page without the steps that this test follows")
                 .doesNotContain("```");
-
-        try (Terminal terminal = new Terminal(home, folder)) {
-            for (Matcher step = STEP.matcher(page); step.find(); ) {
-                if (step.group("file") != null) {
-                    Files.writeString(folder.resolve(step.group("file")), step.group("source"));
-                } else if (step.group("exports") != null) {
-                    assertCoversACheckout(step.group("exports"));
-                    terminal.export(step.group("exports"));
-                } else if (step.group("command") != null) {
-                    type(terminal, step.group("command"), new ShownOutput(step.group("output")));
-                } else {
-                    visit(step.group("address"), step.group("paragraph"));
+        for (Matcher step = STEP.matcher(page); step.find(); ) {
+            if (step.group("file") != null) {
+                Files.writeString(folder.resolve(step.group("file")), step.group("source"), CREATE, APPEND);
+            } else if (step.group("exports") != null) {
+                assertCoversACheckout(step.group("exports"));
+                terminal.export(step.group("exports"));
+            } else if (step.group("command") != null) {
+                type(terminal, step.group("command"), new ShownOutput(step.group("output")));
+            } else if (step.group("silent") != null) {
+                for (String line : step.group("silent").lines().toList()) {
+                    runToEnd(terminal.start(line), new ShownOutput(""));
                 }
+            } else {
+                visit(step.group("address"), step.group("paragraph"));
             }
         }
     }
@@ -102,7 +153,7 @@ class TutorialTest {
 
     private static void type(Terminal terminal, String command, ShownOutput shown) throws Exception {
         assertThat(command).as("a single command").matches(".*\n|.*<<'SQL'\n(?s:.*)\nSQL\n");
-        if (command.startsWith("tailrace dev")) {
+        if (SERVER.matcher(command).lookingAt()) {
             awaitOutput(terminal.start(command), shown);
         } else if (shown.endsWithInterrupt()) {
             Job job = terminal.start(command);
