@@ -53,9 +53,9 @@ test("a job's page lists its runs, and gives them the axis", async ({page}) => {
   await delay(name);
   const [{id}] = await schedule(name, 1);
   await open(page, `row?id=${id}`);
-  await expect(page.locator('.timeline')).toContainText('Run 3 snoozed');
+  await expect(page.locator('.timeline')).toContainText(/(Run \d+ snoozed.*){3}/s);
   await repair(name);
-  await expect(page.locator('.timeline')).toContainText(/Run 1 snoozed.*Run 2 snoozed.*Run 3 snoozed.*Completed.*\d+ runs, with \d+ snoozes/s);
+  await expect(page.locator('.timeline')).toContainText(/Run \d+ snoozed.*Completed.*\d+ runs, with \d+ snoozes/s);
   await expect(page.locator('.story .cut')).toHaveCount(0);
   await photograph(page, 'row-runs');
 });

@@ -135,9 +135,9 @@ class RowTracerTest {
                 .contains("[erased]")
                 .doesNotContain("9007199254740993123", "blue");
 
-        stack.execute(
-                "INSERT INTO tailrace.outbox (id, event_name, payload) VALUES ('" + id(3) + "', 'sales.paid', '[42]')");
-        assertThat(tracer(config).trace(id(3), true).rows().get(0).payload()).contains("[42]");
+        stack.execute("INSERT INTO tailrace.outbox (id, event_name, payload) VALUES ('" + id(3)
+                + "', 'sales.paid', '{\"n\":42}')");
+        assertThat(tracer(config).trace(id(3), true).rows().get(0).payload()).contains("{\"n\":42}");
     }
 
     @Test

@@ -130,7 +130,7 @@ record CancelSelectionPage(Backend backend) {
     private static String effect(List<Pending> rows) {
         long running =
                 rows.stream().filter(row -> row.state() == RowState.RUNNING).count();
-        return "These commands are cancelled, which cannot be undone."
+        return "These commands will be cancelled, which cannot be undone."
                 + (running == 0
                         ? ""
                         : " %s of them %s running, and may still complete, but will not be retried."
