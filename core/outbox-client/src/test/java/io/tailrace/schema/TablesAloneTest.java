@@ -52,6 +52,10 @@ class TablesAloneTest {
                                     connection,
                                     "SELECT o.payload, status FROM tailrace.outbox o, tailrace.internal_command"))
                             .containsExactly("{\"n\":  1}|CANCELLED");
+                    // As the manual empties the tables between tests.
+                    SchemaJdbc.run(connection, """
+                            INSERT INTO tailrace.internal_command (command_name) VALUES ('pending');
+                            TRUNCATE tailrace.outbox, tailrace.internal_command, tailrace.delivery""");
                     assertThat(Schema.tableDifferences(connection, TableNames.DEFAULT))
                             .isEmpty();
                 }
@@ -233,6 +237,7 @@ class TablesAloneTest {
                         .singleElement()
                         .asString()
                         .contains("GRANT SELECT ON ALL TABLES IN SCHEMA tailrace TO " + reader + ";")
+                        .contains(script.equals(inbox) ? "the inbox's keys and errors" : "the key that signs messages")
                         .doesNotContain("CREATE ROLE");
             }
         }
