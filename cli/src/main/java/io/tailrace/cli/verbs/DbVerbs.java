@@ -168,7 +168,7 @@ public final class DbVerbs extends Verb.Group {
             name = "script",
             description = {
                 "Print the SQL that `db migrate` runs on an empty database, for psql. Opens no connections.",
-                "With --only tables, it is one statement for any migration tool, which also upgrades, and needs no configuration."
+                "With --only tables, it is one statement for your migrations, which also upgrades, and needs no configuration."
             },
             footer = {
                 "  tailrace db script --only tables > tailrace.sql",

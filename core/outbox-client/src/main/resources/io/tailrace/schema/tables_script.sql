@@ -1,5 +1,5 @@
 -- Tailrace: tables and functions, without publication and slot, from "tailrace db script --only tables".
--- This is one statement, so that any migration tool can run it, within a transaction or not. It applies the files below that the
+-- This is one statement, which a migration tool must send whole, within a transaction or not. It applies the files below that the
 -- database lacks, and so installs, upgrades, or does nothing. No row is delivered until "tailrace db migrate" has added the slot.
 DO $tailrace_script$
 DECLARE
