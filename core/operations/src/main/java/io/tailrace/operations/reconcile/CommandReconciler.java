@@ -23,13 +23,14 @@ final class CommandReconciler {
 
     /**
      * A command without a place keeps its revision: its first record may still be on its way, and is ahead of newer
-     * commands. A leased one keeps it so that its handler can complete it.
+     * commands. A leased one keeps it so that its handler can complete it. A token without an end is no lease, but
+     * marks a snooze.
      */
     private static final String RAISE_REVISIONS = """
             UPDATE %1$s c SET turn = greatest(c.turn + 1, %2$s)
             FROM unnest(?::uuid[]) AS f (id),
                 LATERAL (SELECT FROM %1$s r WHERE r.id = f.id AND r.status IN ('PENDING', 'DEAD')
-                    AND r.place IS NOT NULL AND r.claim_token IS NULL FOR UPDATE SKIP LOCKED) locked
+                    AND r.place IS NOT NULL AND (r.claim_token IS NULL OR r.claimed_until IS NULL) FOR UPDATE SKIP LOCKED) locked
             WHERE c.id = f.id""";
 
     /** The router dispatches a woken command at once, so one that is not due is only scheduled. Reads no payload. */

@@ -9,6 +9,7 @@ import io.tailrace.contract.name.Topics;
 import io.tailrace.operations.RowState;
 import io.tailrace.operations.TableFixture;
 import io.tailrace.operations.command.LeaseAdmin.Lease;
+import io.tailrace.operations.reconcile.Reconciliation;
 import io.tailrace.operations.trace.RowTrace;
 import io.tailrace.operations.trace.StoredDelivery;
 import io.tailrace.postgres.Sql;
@@ -16,6 +17,7 @@ import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -157,6 +159,16 @@ class RunsAndLeasesTest {
         assertThat(command().state()).as("while its endpoint works").isEqualTo(RowState.RUNNING);
         assertThat(leases.end(Topics.COMMANDS, ROW)).isPresent();
         assertThat(select("cancel_command('%s')")).isEqualTo("OK");
+    }
+
+    @Test
+    void reconcileRaisesTheRevisionOfACommandWhoseEndpointIsStillWorking() throws SQLException {
+        tables.updateCommand(1, "place = 1, claim_token = id, not_before = now() + '5 min'");
+        stack.execute("DELETE FROM tailrace.delivery");
+
+        new Reconciliation(tables.config, Clock.systemUTC()).run(Optional.empty(), false);
+
+        assertThat(commandVerdict()).as("for a record from before").isEqualTo("REPEAT");
     }
 
     private void stamp(String state, String values) throws SQLException {
