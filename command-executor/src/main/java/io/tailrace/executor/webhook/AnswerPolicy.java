@@ -74,7 +74,7 @@ final class AnswerPolicy {
         request.end(outcomeOf(kind, status));
         return switch (kind) {
             case ACCEPTED -> onAccepted(row, answer);
-            case BUSY, SERVER_ERROR, GATEWAY_TIMEOUT ->
+            case BUSY, SERVER_ERROR ->
                 usesAttempt(row, kind) ? failure(row, answer) : unavailable(answer, "HTTP " + status);
             case MISDIRECTED -> usesAttempt(row, kind) ? failure(row, answer) : onMisdirected(row, answer);
             case RETRIABLE -> failure(row, answer);
@@ -87,7 +87,6 @@ final class AnswerPolicy {
             case ACCEPTED -> Outcome.ACCEPTED;
             case BUSY -> Outcome.BUSY;
             case SERVER_ERROR -> status == 500 ? Outcome.ANSWERED : Outcome.UNREACHABLE;
-            case GATEWAY_TIMEOUT -> Outcome.TIMED_OUT;
             // The server is up, and may serve other webhooks.
             case MISDIRECTED, RETRIABLE, REJECTED -> Outcome.ANSWERED;
         };
@@ -166,9 +165,12 @@ final class AnswerPolicy {
 
     private Result onLateAnswer(WebhookContext row, Answer answer) throws RequestFailed, RequestAbandoned {
         int status = answer.statusCode();
+        // Heroku's timeout is a 503 with a page. Without one, an application may have waited for its database.
+        boolean isTimeout =
+                status != 503 || AnswerExcerpt.isHtmlPage(answer.body().await());
         answer.body().discard();
         warnOfLostRequest(row, "returned HTTP " + status, answer.time());
-        boolean usesAttempt = usesAttempt(row, HttpStatusKind.ofLate(status));
+        boolean usesAttempt = isTimeout || usesAttempt(row, HttpStatusKind.SERVER_ERROR);
         awaitLimit(answer.time(), usesAttempt);
         if (!usesAttempt) {
             return unavailable("HTTP " + status);

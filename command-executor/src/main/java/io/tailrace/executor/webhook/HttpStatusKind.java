@@ -10,8 +10,6 @@ enum HttpStatusKind {
     BUSY,
     /** Either an outage or a fault of this row; see {@link WebhookFailureTracker}. */
     SERVER_ERROR,
-    /** A proxy has given up waiting, either for the job or for a connection to the application. */
-    GATEWAY_TIMEOUT,
     /** Either a wrong URL or credential, or a fault of this row. */
     MISDIRECTED,
     /** May succeed after a deployment or a conflicting request; the retry policy applies. */
@@ -36,16 +34,6 @@ enum HttpStatusKind {
                     case 5 -> serverErrors == ServerErrors.WAIT ? SERVER_ERROR : RETRIABLE;
                     default -> REJECTED;
                 };
-        };
-    }
-
-    /** Returns the kind of an answer for which {@link #mayStillRun} holds. */
-    static HttpStatusKind ofLate(int status) {
-        return switch (status) {
-            // Heroku's timeout, but also an application that has waited for its database.
-            case 503 -> SERVER_ERROR;
-            case 504 -> GATEWAY_TIMEOUT;
-            default -> RETRIABLE;
         };
     }
 

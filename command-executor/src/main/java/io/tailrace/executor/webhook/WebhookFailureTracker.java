@@ -5,6 +5,7 @@ import java.time.Instant;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.LongSupplier;
@@ -48,8 +49,7 @@ final class WebhookFailureTracker {
     /** Records an answer that was not accepted, and returns whether it counts as an attempt. */
     synchronized boolean usesAttempt(UUID id, HttpStatusKind kind, Instant now) {
         FailureHistory current = new FailureHistory(now, accepted, acceptedByEndpoint.getAsLong());
-        FailureHistory known = failures.remove(id);
-        FailureHistory previous = known == null ? current : known;
+        FailureHistory previous = Objects.requireNonNullElse(failures.remove(id), current);
         failures.put(id, new FailureHistory(previous.since(), accepted, current.acceptedByEndpoint()));
         if (failures.size() > MAX_TRACKED_ROWS) {
             failures.remove(failures.keySet().iterator().next());
@@ -65,8 +65,6 @@ final class WebhookFailureTracker {
         return switch (kind) {
             case BUSY -> webhookWorks && graceExpired;
             case SERVER_ERROR -> webhookWorks || (serverIsUp && !manyFail) || graceExpired;
-            // The first one always counts, because the job has probably run.
-            case GATEWAY_TIMEOUT -> known == null || webhookWorks || serverIsUp || !manyFail || graceExpired;
             case MISDIRECTED -> webhookWorks || (graceExpired && !manyFail);
             case ACCEPTED, RETRIABLE, REJECTED -> true;
         };

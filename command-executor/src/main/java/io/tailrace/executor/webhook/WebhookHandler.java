@@ -35,6 +35,8 @@ public final class WebhookHandler implements RemoteHandler {
     /** Added to the request timeouts to allow for DNS resolution. A longer run is considered hung. */
     private static final Duration DNS_ALLOWANCE = Duration.ofSeconds(60);
 
+    private static final String JSON = "application/json";
+
     private final String name;
     private final WebhookSettings settings;
     private final WebhookConfig config;
@@ -193,10 +195,26 @@ public final class WebhookHandler implements RemoteHandler {
 
     private Answer post(WebhookContext row, Optional<W3cContext> trace, Runnable onOverdue)
             throws IOException, InterruptedException, WebhookClient.NonPublicAddressException {
-        byte[] body = WebhookHeaders.bodyOf(row).map(Bytes::array).orElse(new byte[0]);
+        byte[] body = row.payload().map(Bytes::array).orElse(new byte[0]);
         Map<String, String> headers = WebhookHeaders.of(row, settings.sendOrigin(), trace);
-        signer.ifPresent(each -> headers.putAll(each.sign(row.id(), body)));
+        if (sendsEmptyObject(row)) {
+            body = Bytes.utf8("{}").array();
+            headers.put("Content-Type", JSON);
+        }
+        if (signer.isPresent()) {
+            headers.putAll(signer.get().sign(row.id(), body));
+        }
         return client.post(body, headers, onOverdue);
+    }
+
+    /**
+     * Express skips a body without a type, and Fastify refuses an empty one with a type. Only a pattern fills in a missing
+     * payload, because the endpoints of other webhooks have been promised an empty body.
+     */
+    private boolean sendsEmptyObject(WebhookContext row) {
+        return name.contains("*")
+                && row.payload().isEmpty()
+                && row.contentType().equals(JSON);
     }
 
     /** Whoever knows a signature can repeat its request for some minutes. */

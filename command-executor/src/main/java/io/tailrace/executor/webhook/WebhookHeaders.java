@@ -3,7 +3,6 @@ package io.tailrace.executor.webhook;
 import io.tailrace.client.trace.W3cContext;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Received;
-import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Origin;
 import io.tailrace.executor.claim.CustomHeaders;
 import io.tailrace.executor.run.WebhookContext;
@@ -43,7 +42,7 @@ final class WebhookHeaders {
         Origin origin = row.origin();
         all.headers.put("Idempotency-Key", row.id().toString());
         all.headers.put("User-Agent", "Tailrace");
-        all.putIfValid("Content-Type", bodyOf(row).isPresent() ? row.contentType() : null);
+        all.putIfValid("Content-Type", row.payload().isPresent() ? row.contentType() : null);
         all.putIfValid("X-Correlation-ID", origin.correlationId());
         all.putIfValid("traceparent", origin.traceparent());
         trace.ifPresent(context -> all.headers.putAll(context.headers()));
@@ -65,16 +64,6 @@ final class WebhookHeaders {
             all.headers.put("tailrace-omitted", String.join(",", all.omitted));
         }
         return all.headers;
-    }
-
-    /**
-     * Returns the payload, or an empty JSON object for a row without one. Express skips a body without a type, and Fastify
-     * refuses an empty one with a type. A received tombstone stays empty, because that is its meaning.
-     */
-    static Optional<Bytes> bodyOf(WebhookContext row) {
-        boolean standsIn =
-                row.contentType().equals("application/json") && row.received().isEmpty();
-        return row.payload().or(() -> standsIn ? Optional.of(Bytes.utf8("{}")) : Optional.empty());
     }
 
     /** A received event keeps the source, id and time that its sender gave it. */

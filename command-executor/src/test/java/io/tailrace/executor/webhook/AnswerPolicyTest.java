@@ -1,5 +1,6 @@
 package io.tailrace.executor.webhook;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -50,6 +51,8 @@ class AnswerPolicyTest {
             clock,
             answer -> List.of());
 
+    private String text = "";
+
     /** Before the first request is built, for the other tests of this JVM. */
     @BeforeAll
     static void configureHttpClient() {
@@ -64,6 +67,15 @@ class AnswerPolicyTest {
                         RequestFailed.class,
                         failed -> assertThat(failed.isTimeout()).isTrue())
                 .hasMessage("shop.invalid returned HTTP %d after 60 s; the request's outcome is unknown", status);
+    }
+
+    @Test
+    void aLate503IsATimeoutOnlyWithTheHtmlPageOfAProxy() throws Exception {
+        text = "the database is down";
+        assertThat(answerLate(503, Map.of(), Duration.ZERO)).isInstanceOf(Result.Unavailable.class);
+
+        text = "<!DOCTYPE html><html><title>Application Error</title></html>";
+        assertThatThrownBy(() -> answerLate(503, Map.of(), Duration.ZERO)).isInstanceOf(RequestFailed.class);
     }
 
     /** Only a wait notices the interrupt. */
@@ -97,18 +109,17 @@ class AnswerPolicyTest {
     }
 
     @Test
-    void anOutageBehindASlowProxyCostsEachRowOneAttemptAndIsLoggedOnce() throws Exception {
+    void jobsThatOutlastTheirProxyTogetherUseAnAttemptEachTimeAndAreLoggedOnce() throws Exception {
         ListAppender<ILoggingEvent> lines = new ListAppender<>();
         lines.start();
         Logger logger = (Logger) LoggerFactory.getLogger(WebhookHandler.class);
         logger.addAppender(lines);
         try {
-            for (int i = 0; i < 5; i++) {
-                row.id = new UUID(0, i);
+            for (int i = 0; i < 10; i++) {
+                row.id = new UUID(0, i % 5);
                 assertThatThrownBy(() -> answerLate(504, Map.of(), Duration.ZERO))
                         .isInstanceOf(RequestFailed.class);
             }
-            assertThat(answerLate(504, Map.of(), Duration.ZERO)).isInstanceOf(Result.Unavailable.class);
         } finally {
             logger.detachAppender(lines);
         }
@@ -122,6 +133,7 @@ class AnswerPolicyTest {
 
     private Result answerLate(int status, Map<String, List<String>> headers, Duration untilLimit) throws Exception {
         AnswerBody body = new AnswerBody(Duration.ZERO, new Semaphore(1));
+        body.onNext(List.of(UTF_8.encode(text)));
         Answer answer = new Answer(
                 status,
                 HttpHeaders.of(headers, (name, value) -> true),

@@ -23,10 +23,6 @@ class WebhookFailureTrackerTest {
             BUSY,            1, server,  999, false
             BUSY,            1, webhook,  23, false
             BUSY,            1, webhook,  24, true
-            GATEWAY_TIMEOUT, 2, nobody,    0, true
-            GATEWAY_TIMEOUT, 3, nobody,   23, false
-            GATEWAY_TIMEOUT, 3, nobody,   24, true
-            GATEWAY_TIMEOUT, 3, server,    0, true
             MISDIRECTED,     1, server,   23, false
             MISDIRECTED,     2, nobody,   24, true
             MISDIRECTED,     3, server,  999, false
@@ -38,7 +34,7 @@ class WebhookFailureTrackerTest {
         WebhookFailureTracker tracker = new WebhookFailureTracker(acceptedByServer::get);
         for (int row = 0; row < rows; row++) {
             assertThat(tracker.usesAttempt(new UUID(0, row), kind, Instant.EPOCH))
-                    .isEqualTo(kind == HttpStatusKind.GATEWAY_TIMEOUT);
+                    .isFalse();
         }
         if (!accepting.equals("nobody")) {
             acceptedByServer.incrementAndGet();

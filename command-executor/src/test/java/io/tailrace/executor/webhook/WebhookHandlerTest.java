@@ -224,12 +224,15 @@ class WebhookHandlerTest {
     }
 
     @Test
-    void aRowWithoutPayloadIsSentAsAnEmptyObject() throws Exception {
+    void onlyAPatternSendsAnEmptyObjectForAMissingPayload() throws Exception {
         row.payload = Optional.empty();
         hook(Map.of()).call(row);
+        hook("a.*", Map.of()).call(row);
 
-        assertThat(requests.get(0).body()).isEqualTo("{}");
-        assertThat(requests.get(0).headers().firstValue("Content-Type")).contains("application/json");
+        assertThat(requests).map(Request::body).containsExactly("", "{}");
+        assertThat(requests)
+                .map(request -> request.headers().firstValue("Content-Type"))
+                .containsExactly(Optional.empty(), Optional.of("application/json"));
     }
 
     @ParameterizedTest
@@ -387,6 +390,10 @@ class WebhookHandlerTest {
     }
 
     private WebhookHandler hook(Map<String, String> keys) {
+        return hook("a", keys);
+    }
+
+    private WebhookHandler hook(String name, Map<String, String> keys) {
         Map<String, String> hook = new HashMap<>(
                 Map.of("url", urlOf(server.getAddress().getPort()), "allow-private", "true", "timeout", "1m"));
         hook.putAll(keys);
@@ -394,7 +401,7 @@ class WebhookHandlerTest {
                 "namespace", "shop",
                 "source", Map.of("database", "orders", "user", "app"),
                 "kafka", Map.of("bootstrap-servers", "kafka.invalid:1"),
-                "executor", Map.of("webhooks", Map.of("a", hook)));
+                "executor", Map.of("webhooks", Map.of(name, hook)));
         Surroundings files = new Surroundings() {
             @Override
             public Optional<String> variable(String name) {
@@ -410,6 +417,6 @@ class WebhookHandlerTest {
             throw new AssertionError(problems);
         });
         return WebhookHandler.of(
-                "a", WebhookSettings.ofCommands(config).values().iterator().next(), new Endpoints(), clock, null);
+                name, WebhookSettings.ofCommands(config).values().iterator().next(), new Endpoints(), clock, null);
     }
 }
