@@ -138,6 +138,12 @@ class DocumentedCommandsTest {
             stack.reader().awaitCount(2, TIMEOUT, stack.namespace() + ".events.sales");
             stack.reader().awaitCount(1, TIMEOUT, stack.namespace() + ".events.dlq");
             for (String command : new LinkedHashSet<>(commands)) {
+                if (command.startsWith("end-lease")) {
+                    // A reservation, whose end leaves the row as the other examples need it.
+                    stack.execute(
+                            "UPDATE tailrace.internal_command SET claim_token = id, claimed_until = '2999-01-01' WHERE id = '%s'"
+                                    .formatted(VALUES.get("ID")));
+                }
                 run(stack, command);
             }
             parts.terminate();
