@@ -113,8 +113,11 @@ public final class LaneScheduler {
                 && event.kind() == Kind.POSTPONED
                 && !event.record().has(HeaderName.ERROR_CLASS);
         if (snoozesAlone) {
-            change.setLane(lane.withBlockedSince(Math.max(change.now(), event.notBefore())));
-        } else if (lane.blockedSince() > change.now()) {
+            // The event's own time is that of the router's next check, which comes before the end of a long snooze.
+            long waitMillis =
+                    event.record().headers().longValue(HeaderName.WAIT).orElse(0);
+            change.setLane(lane.withBlockedSince(change.now() + Math.max(0, waitMillis)));
+        } else if (lane.blockedSince() > change.now() && (event.kind() != Kind.EARLY || lane.rows() > 1)) {
             change.setLane(lane.withBlockedSince(change.now()));
         }
     }

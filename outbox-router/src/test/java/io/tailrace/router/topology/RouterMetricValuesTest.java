@@ -67,6 +67,21 @@ class RouterMetricValuesTest {
     }
 
     @Test
+    void aLongSnoozeBlocksNothingAfterTheRouterHasCheckedIt() {
+        try (RouterTestDriver driver = new RouterTestDriver(NONE, SALES)) {
+            Map<HeaderName, String> threeHours = Map.of(HeaderName.WAIT, "10800000", HeaderName.ATTEMPT, "0");
+            driver.reply(RecordKind.FAILED, "export", "k", 1, "1:7", threeHours);
+            driver.advance(Duration.ofHours(1));
+            driver.reply(RecordKind.EARLY, "export", "k", 1, "1:7", Map.of(HeaderName.WAIT, "7200000"));
+            driver.advance(Duration.ofHours(2));
+            assertThat(gauge(driver, "oldest.blocked.age")).isZero();
+
+            driver.advance(Duration.ofSeconds(30));
+            assertThat(gauge(driver, "oldest.blocked.age")).isEqualTo(30);
+        }
+    }
+
+    @Test
     void anOutageBlocksItsKey() {
         try (RouterTestDriver driver = new RouterTestDriver(NONE, SALES)) {
             Map<HeaderName, String> down =
