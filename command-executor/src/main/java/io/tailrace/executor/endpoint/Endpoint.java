@@ -24,7 +24,7 @@ public final class Endpoint {
     public enum Outcome {
         /** A status of 2xx. */
         ACCEPTED,
-        /** The application has answered with another status, such as 400 or 500. */
+        /** Another status, such as 400 or 500, or any other end that tells nothing about the server's load. */
         ANSWERED,
         /** The server has asked for a pause, with 429 or 503. */
         BUSY,
@@ -102,7 +102,6 @@ public final class Endpoint {
         long now = nanoTime.getAsLong();
         Sender first = waiting.first(now);
         if (places.used(now) < window.size() && (first == null || first.equals(sender))) {
-            // Also if it takes no place after all, because it would keep the others waiting.
             waiting.remove(sender);
             return Offer.ANY_ROW;
         }
@@ -129,6 +128,9 @@ public final class Endpoint {
         long now = nanoTime.getAsLong();
         places.free(place);
         running--;
+        if (place.isWhole()) {
+            waiting.onFreed(sender, now - place.since);
+        }
         waiting.review(running == 0, now);
         wakeNext(sender, now);
     }
@@ -142,7 +144,7 @@ public final class Endpoint {
     }
 
     /**
-     * Call it just before a request is sent. A request that tells nothing, such as an interrupted one, need not be ended.
+     * Call it just before a request is sent. Until the request is ended, later answers count as overtaking it.
      *
      * @param channel {@code commands}, or the name of a subscription
      * @param name the row's name

@@ -21,7 +21,7 @@ final class Places {
     static final class Place {
         private final Pace pace;
         private final double expectedShare;
-        private final long since;
+        final long since;
         private final long stay;
         private final boolean isSpare;
 
@@ -32,6 +32,11 @@ final class Places {
             // A request of half a minute must still count after it has queued behind another.
             this.stay = pace.usual() < STAY ? Math.max(STAY, 3 * pace.usual()) : STAY;
             this.isSpare = isSpare;
+        }
+
+        /** Whether the row has needed a whole place of the window, and so its channel's turn. */
+        boolean isWhole() {
+            return !isSpare && expectedShare >= 1;
         }
 
         private double share(long now) {

@@ -2,8 +2,10 @@ package io.tailrace.executor.endpoint;
 
 import io.tailrace.executor.endpoint.Endpoint.Sender;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -29,6 +31,9 @@ final class WaitingChannels {
 
     /** When each has last been refused. */
     private final Map<Sender, Long> channels = new LinkedHashMap<>();
+
+    /** How long each has held places in its present turn. */
+    private final Map<Sender, Long> spent = new HashMap<>();
 
     private long waitStart;
     private long lastRefusal;
@@ -66,6 +71,20 @@ final class WaitingChannels {
 
     void remove(Sender channel) {
         channels.remove(channel);
+    }
+
+    /**
+     * A row that is not sent, such as a paused one, frees its place at once. Its channel goes first again until such rows
+     * add up to a request, or each of them would wait for a request of another channel.
+     */
+    void onFreed(Sender channel, long heldFor) {
+        if (spent.merge(channel, heldFor, Long::sum) >= Pace.WHOLE_PLACE) {
+            spent.remove(channel);
+        } else {
+            Map<Sender, Long> all = new LinkedHashMap<>(channels);
+            channels.keySet().retainAll(Set.of(channel));
+            channels.putAll(all);
+        }
     }
 
     /** Logs the end of a wait. */

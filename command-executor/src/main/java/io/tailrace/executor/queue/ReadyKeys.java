@@ -133,25 +133,45 @@ final class ReadyKeys {
     /**
      * Starts the next turn. Returns null if no key that may start has a free worker.
      *
-     * @param roomOfName restricts a name further. It is asked only about names that have a free worker
+     * @param roomOfName restricts a name further. It is asked only if a line of the name has a free worker
      */
     @Nullable
     Turn next(long now, Function<String, Room> roomOfName, Predicate<Line> mayStart) {
         boolean hasSlowRun = !running.isEmpty() && running.iterator().next().isSlow(now);
         for (Name name : waiting) {
             Room workers = capacity.room(running.size(), name.running(), hasSlowRun);
-            Room room = workers == Room.NONE ? workers : workers.and(roomOfName.apply(name.text));
+            Room room = fitsAnyLine(workers, name) ? workers.and(roomOfName.apply(name.text)) : Room.NONE;
             if (room == Room.NONE) {
                 continue;
             }
             for (Line line : name.waiting) {
-                if ((room == Room.ANY || isIdle(line) || (room == Room.IDLE_OR_QUICK_LINE && line.isQuick))
-                        && mayStart.test(line)) {
+                if (fits(room, line) && mayStart.test(line)) {
                     return start(line, workers != Room.ANY, now);
                 }
             }
         }
         return null;
+    }
+
+    private boolean fitsAnyLine(Room room, Name name) {
+        if (room == Room.ANY || room == Room.NONE) {
+            return room == Room.ANY;
+        }
+        for (Line line : name.waiting) {
+            if (fits(room, line)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private boolean fits(Room room, Line line) {
+        return switch (room) {
+            case ANY -> true;
+            case IDLE_OR_QUICK_LINE -> line.isQuick || isIdle(line);
+            case IDLE_LINE -> isIdle(line);
+            case NONE -> false;
+        };
     }
 
     /** Keys that are slow and keys that may be so share one spare worker, which leaves another for their flow. */

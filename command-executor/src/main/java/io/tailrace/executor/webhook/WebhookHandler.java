@@ -162,6 +162,9 @@ public final class WebhookHandler implements RemoteHandler {
             return policy.onNoResponse(row, request, sent);
         } catch (IOException down) {
             return policy.onNoConnection(request, down);
+        } finally {
+            // Counts only if the policy has reported nothing.
+            request.end(Endpoint.Outcome.ANSWERED);
         }
     }
 

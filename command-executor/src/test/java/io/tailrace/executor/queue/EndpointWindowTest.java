@@ -157,6 +157,35 @@ class EndpointWindowTest {
     }
 
     @Test
+    void nameWithoutAFreeWorkerDoesNotUseUpItsChannelsTurn() {
+        SimulatedEndpoint shop = server(9, 2 * HOUR);
+        Endpoint executor = shop.executor();
+        Channel commands = shop.commands(executor);
+        commands.add(20, new Flow("export", null), () -> HOUR);
+        shop.pass(TEN_MINUTES);
+        shop.subscription(executor).add(400, EVENTS, about(1_500));
+        shop.pass(10_000);
+
+        assertThat(shop.finish(commands.add(10, new Flow("ship", null), about(1_500))))
+                .isLessThan(60_000);
+    }
+
+    @Test
+    void pausedBacklogStarvesNeitherItsChannelNorAnother() {
+        SimulatedEndpoint shop = server(1, TEN_MINUTES);
+        Endpoint executor = shop.executor();
+        Jobs events = shop.subscription(executor).add(400, EVENTS, about(1_500));
+        shop.pass(10_000);
+        int before = events.left;
+        Channel commands = shop.commands(executor);
+        commands.add(3_000, new Flow("ship", "paused"), SimulatedEndpoint.NOT_SENT);
+
+        assertThat(shop.finish(commands.add(10, new Flow("ship", "south"), about(1_500))))
+                .isLessThan(90_000);
+        assertThat(before - events.left).isGreaterThan(7);
+    }
+
+    @Test
     void timeoutsShrinkTheWindow() {
         SimulatedEndpoint large = server(200, 10_000);
         Endpoint executor = large.executor();

@@ -29,6 +29,9 @@ final class SimulatedEndpoint implements AutoCloseable {
     /** Longer than that of a real pool, to save time. */
     private static final long RECHECK = 240;
 
+    /** The work of rows that are stamped without a request, as paused ones are. */
+    static final LongSupplier NOT_SENT = () -> 0;
+
     /** The rows that were added together. */
     static final class Jobs {
         private final LongSupplier work;
@@ -146,6 +149,10 @@ final class SimulatedEndpoint implements AutoCloseable {
         /** Like a webhook, it waits for another minute after its timeout. A row is sent only once. */
         private void send(Turn turn) {
             Jobs jobs = Objects.requireNonNull(rows.remove(turn.head()));
+            if (jobs.work.equals(NOT_SENT)) {
+                after(TRANSACTION, () -> end(turn, jobs));
+                return;
+            }
             Endpoint.Request request = endpoint.begin(name, turn.head().flow().name());
             long queued = Math.max(0, workers.remove() - now);
             long time = queued + jobs.work.getAsLong();
@@ -153,14 +160,16 @@ final class SimulatedEndpoint implements AutoCloseable {
             longestQueue = Math.max(longestQueue, queued);
             longestRequest = Math.max(longestRequest, time);
             after(Math.min(time, timeout), () -> request.end(time > timeout ? Outcome.TIMED_OUT : Outcome.ACCEPTED));
-            after(Math.min(time, timeout + 60_000) + TRANSACTION, () -> {
-                running--;
-                jobs.left--;
-                turn.head().finish();
-                turn.queue().release();
-                scheduler.finish(turn, false, nanos());
-                dispatch();
-            });
+            after(Math.min(time, timeout + 60_000) + TRANSACTION, () -> end(turn, jobs));
+        }
+
+        private void end(Turn turn, Jobs jobs) {
+            running--;
+            jobs.left--;
+            turn.head().finish();
+            turn.queue().release();
+            scheduler.finish(turn, false, nanos());
+            dispatch();
         }
     }
 
