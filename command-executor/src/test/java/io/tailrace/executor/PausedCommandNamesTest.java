@@ -391,6 +391,26 @@ class PausedCommandNamesTest {
         }
     }
 
+    @Test
+    void probeOfAPausedTenantIsReplacedAtOnce(Stack stack) throws Exception {
+        try (ExecutorFixture shop = ExecutorFixture.open(stack)) {
+            UUID north = shop.insert("ship", "north");
+            UUID south = shop.insert("ship", "south");
+            stack.execute(
+                    "UPDATE tailrace.internal_command SET tenant_id = ordering_key, turn = 2, place = (1::bigint << 48) + 5",
+                    "UPDATE tailrace.internal_command SET hold = 'ship', not_before = 'infinity' WHERE tenant_id = 'south'",
+                    "INSERT INTO tailrace.pause (name, kind, probe, probe_at) VALUES ('ship', 'broken', '" + north
+                            + "', now() + interval '1 hour')",
+                    "SELECT tailrace.pause_commands('*@north')");
+            shop.executor(EffectHandlers.succeeding("ship"));
+            dispatch(shop, north);
+
+            shop.awaitCount("SELECT count(*) FROM tailrace.pause WHERE probe = '" + south + "'", 1);
+            shop.repliesTo(north, 1);
+            assertThat(shop.row(north)).containsEntry("hold", "*@north");
+        }
+    }
+
     private static UUID awaitProbe(ExecutorFixture shop) {
         String probe = "SELECT count(*) FROM tailrace.internal_command c JOIN tailrace.pause p ON p.probe = c.id"
                 + " WHERE c.hold IS NULL AND c.not_before <= clock_timestamp()";

@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -52,7 +53,7 @@ public final class PauseTable {
     }
 
     /**
-     * The pauses by operators and circuit breakers that apply to a row. An operator's comes alone, because it must also
+     * The pauses by operators and circuit breakers that apply to a row. An operator's comes first, because it must also
      * stop probes.
      *
      * @param scopes the pauses that the row's breakers would have, including its name; the result keeps their order
@@ -76,7 +77,8 @@ public final class PauseTable {
                 .or(() -> patternOf(names, name, tenant)
                         .flatMap(pattern -> applied(
                                 names, pattern, isSubscription && pattern.equals(RoutePattern.ALL) ? name : pattern)))
-                .map(List::of)
+                .map(first ->
+                        Stream.concat(Stream.of(first), own.stream()).distinct().toList())
                 .orElse(own);
     }
 

@@ -122,7 +122,11 @@ public final class PauseManager implements AutoCloseable {
         Row row = Row.of(claim);
         List<String> open = new ArrayList<>();
         if (table.isPaused(names, name, row.tenant())) {
-            for (AppliedPause pause : table.find(connection, name, row.tenant(), row.scopes())) {
+            List<AppliedPause> pauses = table.find(connection, name, row.tenant(), row.scopes());
+            for (AppliedPause pause : pauses) {
+                if (pause.entry().kind() == PauseKind.PAUSED) {
+                    replaceProbe(claim.id(), pauses);
+                }
                 if (pause.entry().kind() == PauseKind.PAUSED || enabled.isEmpty()) {
                     return Optional.of(new RowDecision.Pause(pause.hold(), null));
                 }
@@ -135,6 +139,13 @@ public final class PauseManager implements AutoCloseable {
         return open.isEmpty() || breakers.admits(row, open)
                 ? enabled.map(found -> new RowDecision.RunHandler(found, null))
                 : Optional.of(new RowDecision.Pause(open.get(0), null));
+    }
+
+    /** A breaker's probe may be a row of a paused tenant. The other tenants must not wait until it is abandoned. */
+    private void replaceProbe(UUID pausedRow, List<AppliedPause> pauses) {
+        pauses.stream()
+                .filter(pause -> pausedRow.equals(pause.entry().probe()))
+                .forEach(pause -> enqueue(connection -> table.postponeProbe(connection, pause.hold(), Duration.ZERO)));
     }
 
     /** Pauses a name that has no handler, in the transaction of a claim. */

@@ -1,8 +1,8 @@
 package io.tailrace.testing;
 
-import io.tailrace.contract.name.NamePattern;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.contract.record.BreakerScope;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Origin;
 import io.tailrace.contract.record.Place;
@@ -127,7 +127,7 @@ final class Rows {
         String sql = OPEN_EVENTS.formatted(
                 ORIGIN_COLUMNS,
                 names.qualified("pause"),
-                NamePattern.sqlMatches("p.name", "o.event_name"),
+                BreakerScope.sqlCovers("p.name", "o.event_name", "o.tenant_id"),
                 outbox,
                 inbox);
         ResultMapper<OpenEvent> reader =
@@ -154,7 +154,10 @@ final class Rows {
     /** @param by the latest due time to include; null for the database's current time */
     List<Due> findDue(Connection connection, @Nullable Instant by) throws SQLException {
         String sql = DUE.formatted(
-                DUE_COLUMNS, commands, names.qualified("pause"), NamePattern.sqlMatches("p.name", "c.command_name"));
+                DUE_COLUMNS,
+                commands,
+                names.qualified("pause"),
+                BreakerScope.sqlCovers("p.name", "c.command_name", "c.tenant_id"));
         return list(
                 connection,
                 sql,

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 class PausedNamesTest {
 
     @Test
-    void aPausedEventDoesNotPauseTheCommandOfTheSameName(Stack stack) throws Exception {
+    void aPauseStopsOnlyTheCommandsOfItsNameAndTenant(Stack stack) throws Exception {
         try (Connection connection = stack.connect()) {
             Schema.migrate(
                     connection,
@@ -25,11 +25,13 @@ class PausedNamesTest {
                     Ownership.of(new Namespace(stack.namespace()), stack.database()));
             stack.execute(
                     "INSERT INTO tailrace.internal_command (command_name) VALUES ('a.runs'), ('a.paused')",
+                    "INSERT INTO tailrace.internal_command (command_name, tenant_id) VALUES ('b.north', 'north'), ('b.south', 'south')",
+                    "SELECT tailrace.pause_commands('*@north')",
                     "SELECT tailrace.pause_events('billing', 'a.runs'), tailrace.pause_commands('a.paused')");
 
             assertThat(new Rows(TableNames.DEFAULT).findDue(connection, null))
                     .extracting(Rows.Due::name)
-                    .containsExactly("a.runs");
+                    .containsExactly("a.runs", "b.south");
         }
     }
 }
