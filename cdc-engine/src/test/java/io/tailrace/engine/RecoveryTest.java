@@ -2,6 +2,7 @@ package io.tailrace.engine;
 
 import static io.tailrace.engine.EngineFixture.config;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tailrace.broker.topic.Horizon;
@@ -23,6 +24,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.RecordsToDelete;
@@ -41,6 +43,23 @@ class RecoveryTest {
     private static final String RICH_ROW = """
             INSERT INTO tailrace.outbox (event_name, event_version, ordering_key, payload, headers, tenant_id, user_roles, traceparent)
             VALUES ('sales.order-placed', 2, 'k%s', '{"n": 1e3, "n": "ü"}', '{"colour": "blue"}', 't', 'a,b', '00-x')""";
+
+    @Test
+    void recoveryThatLosesItsLeaseSaysSoAndCanBeRepeated(Stack stack) throws Exception {
+        EngineFixture.migrate(stack);
+        stack.execute(EngineFixture.dropSlotSql(slot(stack)), RICH_ROW.formatted(1));
+        RecoveryRequest request = request(RecoveryMode.FROM_TABLE, false);
+        String endLease = """
+                SELECT pg_terminate_backend(pid, 5000) FROM pg_stat_activity
+                 WHERE datname = current_database() AND application_name LIKE 'tailrace-lease-%'""";
+        Consumer<String> endLeaseAtEachStep =
+                step -> assertThatCode(() -> stack.execute(endLease)).doesNotThrowAnyException();
+
+        assertThatThrownBy(() ->
+                        new EngineOperations(config(stack)).recover(request, Clock.systemUTC(), endLeaseAtEachStep))
+                .hasMessageContainingAll("The lease on the slot is lost", "try again");
+        assertThat(recover(stack, request).publishedEvents()).isOne();
+    }
 
     @Test
     void publishesRowsCommittedWhileSlotWasMissing(Stack stack) throws Exception {

@@ -178,8 +178,21 @@ public final class SlotLease implements AutoCloseable {
      * @throws SQLException if the lease is lost or the database does not respond
      */
     public void verifyHeld() throws SQLException {
+        try {
+            touchSession();
+        } catch (SQLException e) {
+            Throwable cause = lost.getNow(e);
+            throw new SQLException(
+                    ("The lease on the slot is lost (%s). That happens if this process pauses or cannot reach the database"
+                                    + " for %d s. It is safe to try again")
+                            .formatted(cause.getMessage(), IDLE_TIMEOUT.toSeconds()),
+                    e.getSQLState(),
+                    cause);
+        }
+    }
 
-        // The lock is held as long as the session is alive.
+    /** The lock is held as long as the session is alive. */
+    private void touchSession() throws SQLException {
         Sql.run(connection, "SELECT 1");
     }
 
@@ -198,7 +211,7 @@ public final class SlotLease implements AutoCloseable {
 
     private void ping() {
         try {
-            verifyHeld();
+            touchSession();
         } catch (SQLException e) {
             if (!pinger.isStopped()) {
                 lost.complete(e);
