@@ -25,6 +25,7 @@ def webhook(request):
     job = Job(request.headers["webhook-id"], request.headers.get("ce-type"), json.loads(request.body or "null"))
     if job.name not in handlers:
         # A deployment may be about to add it. 503 makes the job wait without using an attempt.
+        logger.warning("No handler is registered for %r, so the job %s waits", job.name, job.id)
         return problem(503, f"no handler is registered for {job.name}")
     try:
         connection.ensure_connection()
@@ -50,7 +51,7 @@ def webhook(request):
 
 
 def problem(status, text):
-    """Tailrace shows the text to the operator."""
+    """Tailrace shows the text to the operator if the answer uses an attempt."""
     return JsonResponse({"error": text}, status=status)
 
 
