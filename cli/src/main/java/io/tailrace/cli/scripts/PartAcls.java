@@ -77,10 +77,10 @@ final class PartAcls {
                 .toList();
     }
 
-    /** The migration compares the slot with the engine's position. */
+    /** The migration compares the slot with the engine's position, and reads the namespace's partition count. */
     private void owner() {
         allow(OWNER, "Describe DescribeConfigs", TOPIC, raw, topics.positions(), topics.operations());
-        allow(OWNER, "Read", TOPIC, topics.positions());
+        allow(OWNER, "Read", TOPIC, topics.positions(), topics.operations());
     }
 
     private void engine() {
