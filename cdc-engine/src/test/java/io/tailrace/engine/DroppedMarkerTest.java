@@ -7,8 +7,8 @@ import static org.awaitility.Awaitility.await;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tailrace.broker.client.AdminCalls;
 import io.tailrace.broker.client.ClientSettings;
+import io.tailrace.broker.client.ClusterCheck;
 import io.tailrace.broker.client.KafkaClients;
-import io.tailrace.broker.client.MarkerBugCheck;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.record.Bytes;
@@ -81,10 +81,11 @@ class DroppedMarkerTest {
 
     @Test
     void onlyBrokersWithTheBugAreReported(Stack stack) {
-        assertThat(MarkerBugCheck.report(kafka)).get().asString().contains("can lose, double or block rows");
-        assertThat(MarkerBugCheck.report(new KafkaConfig(first.bootstrapServers(), Map.of(), Map.of(), false)))
-                .isEmpty();
-        assertThat(MarkerBugCheck.report(new KafkaConfig(stack.bootstrapServers(), Map.of())))
+        String warning = "can lose, double or block rows";
+        assertThat(ClusterCheck.warnings(kafka)).anyMatch(each -> each.contains(warning));
+        assertThat(ClusterCheck.warnings(new KafkaConfig(first.bootstrapServers(), Map.of(), Map.of(), false)))
+                .noneMatch(each -> each.contains(warning));
+        assertThat(ClusterCheck.warnings(new KafkaConfig(stack.bootstrapServers(), Map.of())))
                 .isEmpty();
     }
 

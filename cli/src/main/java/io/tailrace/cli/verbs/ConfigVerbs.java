@@ -1,7 +1,7 @@
 package io.tailrace.cli.verbs;
 
+import io.tailrace.broker.client.ClusterCheck;
 import io.tailrace.broker.client.KafkaPropertiesValidator;
-import io.tailrace.broker.client.MarkerBugCheck;
 import io.tailrace.cli.options.ConfigOption;
 import io.tailrace.cli.output.ExitCodes;
 import io.tailrace.cli.output.ResultPrinter.OutputRow;
@@ -42,7 +42,7 @@ public final class ConfigVerbs extends Verb.Group {
     @Command(
             name = "check",
             description =
-                    "Report the configuration problems that would prevent a start on this machine. Connects only to ask Kafka for its version, and "
+                    "Report the configuration problems that would prevent a start on this machine. Connects only to ask Kafka for its version and broker settings, and "
                             + "does not test ports or libraries that a handler loads later.",
             footer = {"  tailrace config check --config tailrace.yml"})
     static final class CheckVerb extends Verb.WithOutput {
@@ -80,7 +80,7 @@ public final class ConfigVerbs extends Verb.Group {
                         .eachSource()
                         .forEach(source -> ceSourceWarning(source).ifPresent(warnings::add));
                 if (!fileOnly) {
-                    MarkerBugCheck.report(loadedConfig.kafka()).ifPresent(warnings::add);
+                    warnings.addAll(ClusterCheck.warnings(loadedConfig.kafka()));
                 }
                 warnings.forEach(warning -> err().println("warning: " + warning));
                 if (output.isJson()) {

@@ -1,7 +1,6 @@
 package io.tailrace.broker.client;
 
 import io.tailrace.contract.config.KafkaConfig;
-import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -58,35 +57,13 @@ public final class MarkerBugCheck {
         }
     }
 
-    /** Returns the warning, or a note that the cluster could not be asked; empty if there is nothing to say. */
-    public static Optional<String> report(KafkaConfig kafka) {
-        if (!kafka.markerBugWarning()) {
-            return Optional.empty();
-        }
-        String unknown = "the version of Kafka at %s was not checked: ".formatted(kafka.bootstrapServers());
-        // A client would retry a closed port until its timeout.
-        if (!ListenerProbe.acceptsConnections(kafka)) {
-            return Optional.of(unknown + "it does not answer");
-        }
-        try {
-            Admin admin = KafkaClients.admin(kafka);
-            try {
-                return warning(admin, kafka);
-            } finally {
-                admin.close(Duration.ZERO);
-            }
-        } catch (KafkaException e) {
-            return Optional.of(unknown + KafkaErrors.describe(e, kafka));
-        }
-    }
-
     /** Whether the brokers are of version 4.3 or later, patched or not. */
     public static boolean isAffectedVersion(Admin admin) {
         return supportedLevel(admin) >= FIRST_AFFECTED_LEVEL;
     }
 
-    private static Optional<String> warning(Admin admin, KafkaConfig kafka) {
-        boolean isAffected = isAffectedVersion(admin) && !hasWorkaround(admin);
+    static Optional<String> warning(Admin admin, KafkaConfig kafka) {
+        boolean isAffected = kafka.markerBugWarning() && isAffectedVersion(admin) && !hasWorkaround(admin);
         return isAffected ? Optional.of(WARNING.formatted(kafka.bootstrapServers())) : Optional.empty();
     }
 
