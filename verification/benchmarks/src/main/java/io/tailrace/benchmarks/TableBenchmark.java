@@ -6,6 +6,7 @@ import io.tailrace.benchmarks.contender.Contender;
 import io.tailrace.benchmarks.contender.EventKind;
 import io.tailrace.benchmarks.contender.ReceivedEvents;
 import io.tailrace.benchmarks.harness.BenchmarkEnvironment;
+import io.tailrace.benchmarks.harness.BusyCore;
 import io.tailrace.benchmarks.harness.CommandTurns;
 import io.tailrace.benchmarks.harness.CommandTurns.Work;
 import io.tailrace.benchmarks.harness.EventTurns;
@@ -44,6 +45,9 @@ final class TableBenchmark extends Benchmark {
     /** At 1,000, the writers and the servers alone nearly fill two slow cores, and the figure is that of their queues. */
     private static final int EVENTS_PER_SECOND = 200;
 
+    /** Leaves the processor mostly idle, and still gives a turn a hundred rows. */
+    static final int FEW_EVENTS_PER_SECOND = 25;
+
     /** Each of these also has a handler's transaction. */
     private static final int RECEIVED_PER_SECOND = 100;
 
@@ -59,7 +63,7 @@ final class TableBenchmark extends Benchmark {
     @Option(
             names = "--lines",
             split = ",",
-            defaultValue = "insert,backlog,latency,cold,commands,import,spring,cluster",
+            defaultValue = "insert,backlog,latency,headroom,cold,commands,import,spring,cluster",
             description = "Lines to measure: ${COMPLETION-CANDIDATES}.")
     private List<TableLine> lines = new ArrayList<>();
 
@@ -95,7 +99,7 @@ final class TableBenchmark extends Benchmark {
     @Override
     void measure() {
         measure(this::inserts, TableLine.INSERT);
-        measure(this::events, TableLine.BACKLOG, TableLine.LATENCY);
+        measure(this::events, TableLine.BACKLOG, TableLine.LATENCY, TableLine.HEADROOM);
         measure(this::commands, TableLine.COLD, TableLine.COMMANDS, TableLine.VACUUM, TableLine.IMPORT);
         measure(this::spring, TableLine.SPRING);
         measure(this::cluster, TableLine.CLUSTER);
@@ -120,11 +124,17 @@ final class TableBenchmark extends Benchmark {
                 environment.start(List.of(Contender.EVENT_ROUTER, Contender.TAILRACE_EVENTS), 1);
         EventTurns peer = new EventTurns(environment, running.get(0));
         EventTurns own = new EventTurns(environment, running.get(1));
+        Callable<Turn> peerLatency = () -> peer.latency(EVENTS_PER_SECOND, TURN_SECONDS);
+        Callable<Turn> ownLatency = () -> own.latency(EVENTS_PER_SECOND, TURN_SECONDS);
         return Map.of(
                 TableLine.LATENCY,
+                List.of(turn(Subject.LATENCY_PEER, peerLatency), turn(Subject.LATENCY, ownLatency)),
+                TableLine.HEADROOM,
                 List.of(
-                        turn(Subject.LATENCY_PEER, () -> peer.latency(EVENTS_PER_SECOND, TURN_SECONDS)),
-                        turn(Subject.LATENCY, () -> own.latency(EVENTS_PER_SECOND, TURN_SECONDS))),
+                        turn(Subject.LOW_RATE_PEER, () -> peer.latency(FEW_EVENTS_PER_SECOND, TURN_SECONDS)),
+                        turn(Subject.LOW_RATE, () -> own.latency(FEW_EVENTS_PER_SECOND, TURN_SECONDS)),
+                        turn(Subject.BUSY_CORE_PEER, () -> BusyCore.during(peerLatency)),
+                        turn(Subject.BUSY_CORE, () -> BusyCore.during(ownLatency))),
                 TableLine.BACKLOG,
                 List.of(
                         turn(Subject.BACKLOG_PEER, () -> peer.backlog(rows)),
@@ -283,7 +293,7 @@ final class TableBenchmark extends Benchmark {
     /** The seconds for which earlier lines warm up a line's JVMs in a whole table. */
     private static int missedWarmUp(TableLine line) {
         return switch (line) {
-            case LATENCY -> TableLine.BACKLOG.warmUpSeconds;
+            case LATENCY, HEADROOM -> TableLine.BACKLOG.warmUpSeconds;
             case COMMANDS, VACUUM, IMPORT -> TableLine.COLD.measuredSeconds;
             case RECEIVING_LATENCY -> TableLine.RECEIVING.warmUpSeconds;
             case INSERT, BACKLOG, COLD, SPRING, CLUSTER, WEBHOOKS, RECEIVING, CONTRACTS -> 0;

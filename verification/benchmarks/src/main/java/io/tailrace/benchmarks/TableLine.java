@@ -11,6 +11,7 @@ enum TableLine {
     /** Before the latency, because its many rows get the same code compiled much sooner. */
     BACKLOG(170, 190),
     LATENCY(30, 90),
+    HEADROOM(0, 130),
     /** Two contenders have a minute each, and some time passes between the turns. */
     COLD(0, 140),
     COMMANDS(130, 160),

@@ -21,6 +21,8 @@ record TableRow(String work, String beside, Subject baseline, Subject subject, F
     private static final String EVENT = "INSERT and commit of an event, ";
     private static final String COMMAND = "INSERT and commit of a command, ";
     private static final String ONE_BROKER = "commit to consumer on one broker, ";
+    private static final String LOW_RATE = ONE_BROKER + TableBenchmark.FEW_EVENTS_PER_SECOND + "/s, ";
+    private static final String BUSY_CORE = ONE_BROKER + "beside a busy core, ";
     private static final String THREE_BROKERS = "commit to consumer on three brokers, ";
     private static final String SLOW = ", answered in " + TableBenchmark.SLOW_RECEIVER_MILLIS + " ms";
     private static final String PLAIN = "plain table";
@@ -43,6 +45,10 @@ record TableRow(String work, String beside, Subject baseline, Subject subject, F
             new TableRow(ONE_BROKER + "p50", ROUTER, Subject.LATENCY_PEER, Subject.LATENCY, P50),
             new TableRow(ONE_BROKER + "p99", ROUTER, Subject.LATENCY_PEER, Subject.LATENCY, P99),
             new TableRow(ONE_BROKER + "maximum", ROUTER, Subject.LATENCY_PEER, Subject.LATENCY, MAX),
+            new TableRow(LOW_RATE + "p50", ROUTER, Subject.LOW_RATE_PEER, Subject.LOW_RATE, P50),
+            new TableRow(LOW_RATE + "p99", ROUTER, Subject.LOW_RATE_PEER, Subject.LOW_RATE, P99),
+            new TableRow(BUSY_CORE + "p50", ROUTER, Subject.BUSY_CORE_PEER, Subject.BUSY_CORE, P50),
+            new TableRow(BUSY_CORE + "p99", ROUTER, Subject.BUSY_CORE_PEER, Subject.BUSY_CORE, P99),
             new TableRow(THREE_BROKERS + "p50", CONNECT, Subject.CLUSTER_PEER, Subject.CLUSTER, P50),
             new TableRow(THREE_BROKERS + "p99", CONNECT, Subject.CLUSTER_PEER, Subject.CLUSTER, P99),
             new TableRow(THREE_BROKERS + "maximum", CONNECT, Subject.CLUSTER_PEER, Subject.CLUSTER, MAX),

@@ -20,7 +20,7 @@ import org.apache.kafka.common.TopicPartition;
 /** Creates the destination topics, on a cluster that it first empties. */
 public final class BenchmarkTopics implements AutoCloseable {
 
-    /** Tailrace's default. */
+    /** Tailrace's default for a destination. */
     private static final int PARTITIONS = 12;
 
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
