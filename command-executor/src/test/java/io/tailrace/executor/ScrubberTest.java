@@ -20,6 +20,8 @@ import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.RecordKind;
+import io.tailrace.executor.handler.ExternalHandler;
+import io.tailrace.executor.handler.Result;
 import io.tailrace.executor.metrics.ExecutorMetrics;
 import io.tailrace.executor.scrub.SecretScrubber;
 import io.tailrace.testkit.RealParts;
@@ -260,6 +262,20 @@ class ScrubberTest {
                 stack.execute("DELETE FROM held WHERE id = '" + last + "'");
                 shop.awaitUntil(() -> !hasSecret(stack, last));
             }
+        }
+    }
+
+    /** No router runs, so only the completion can erase them. */
+    @Test
+    void externalHandlersSuccessErasesSecrets(Stack stack) throws Exception {
+        RedactConfig secrets = new RedactConfig(Map.of(), Map.of("*", List.of("n")), RedactConfig.Scrub.ON_DONE);
+        try (ExecutorFixture shop = ExecutorFixture.open(stack)) {
+            ExternalHandler call = ExternalHandler.of("call", Object.class, (payload, command) -> Result.success());
+            shop.executor(withSecrets(shop).with(secrets), registry, call);
+
+            assertThat(shop.awaitStatus(shop.sendDue("call", "k"), "COMPLETED"))
+                    .containsEntry("claim_token", null)
+                    .containsEntry("payload", "{\"n\": null}");
         }
     }
 

@@ -4,7 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tailrace.contract.config.ConfigReader;
+import io.tailrace.contract.config.Secret;
+import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.header.HeaderName;
+import io.tailrace.executor.claim.CountingSockets;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
@@ -64,6 +68,44 @@ class SharedEndpointTest {
                     .doesNotHaveDuplicates();
             shop.awaitUntil(() -> gauge("endpoint.running") == 0 && gauge("endpoint.full") == 0);
         }
+    }
+
+    /** The claim, the lease with its commit, and the completion with its commit. */
+    @Test
+    void successTakesThreeRoundTripsAndCreatesNoMultiXact(Stack stack) throws Exception {
+        try (StubHttpServer application = new StubHttpServer(number -> StubHttpServer.status(204));
+                ExecutorFixture shop = ExecutorFixture.open(stack)) {
+            String topic = stack.createTopic("events.shop", 1);
+            int before = CountingSockets.ROUND_TRIPS_OF_WORKERS.get();
+            long multiXacts = shop.count("SELECT mxid_age('1')");
+            CommandExecutor executor = shop.executor(counting(config(shop, application)), meters, Handlers.of());
+            for (int i = 0; i < ROWS; i++) {
+                String key = i % 2 == 0 ? "k" : null;
+                shop.sendDue("jobs.mail", key);
+                shop.sendEvent(topic, UUID.randomUUID(), "shop.placed", key, Map.of(HeaderName.SEQ, "1:" + i));
+            }
+            shop.awaitCount(COUNT.formatted("status = 'COMPLETED' AND claim_token IS NULL"), 2 * ROWS);
+            executor.close();
+
+            assertThat(Map.of(
+                            "round trips", (long) CountingSockets.ROUND_TRIPS_OF_WORKERS.get() - before,
+                            "MultiXacts", shop.count("SELECT mxid_age('1')") - multiXacts))
+                    .isEqualTo(Map.of("round trips", 3L * 2 * ROWS, "MultiXacts", 0L));
+        }
+    }
+
+    private static TailraceConfig counting(TailraceConfig config) {
+        SourceConfig source = config.source();
+        return config.of(new SourceConfig(
+                source.name(),
+                source.host(),
+                source.port(),
+                source.database(),
+                source.user(),
+                source.password(),
+                source.sslMode(),
+                source.tables(),
+                Map.of("socketFactory", Secret.of(CountingSockets.class.getName()))));
     }
 
     /** Adds up all channels and endpoints. */

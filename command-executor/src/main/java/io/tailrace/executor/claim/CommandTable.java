@@ -134,7 +134,7 @@ public final class CommandTable extends RowTable {
         return storesCancelRequests(connection) && Sql.isTrue(connection, select("is_cancel_requested", 1), id);
     }
 
-    private boolean storesCancelRequests(Connection connection) throws SQLException {
+    boolean storesCancelRequests(Connection connection) throws SQLException {
         if (!hasCancelRequests
                 && Sql.isTrue(connection, MAY_CALL, names.qualified("cancel_claimed") + "(uuid,bigint,integer,text)")) {
             hasCancelRequests = true;

@@ -11,7 +11,7 @@ import java.util.stream.Stream;
 
 /**
  * Leases the rows of a table to handlers that run outside a transaction: a token on the row replaces the lock. Every method
- * runs in the transaction of its connection. Immutable.
+ * runs in the transaction of its connection, and only those that say so end it. Immutable.
  */
 public record Leases(RowTable table) {
 
@@ -20,18 +20,93 @@ public record Leases(RowTable table) {
                    claim_token = CASE WHEN ? AND pg_catalog.to_regproc(?) IS NOT NULL THEN q.id END
               FROM (SELECT ?::text AS subscription, ?::uuid AS id) q WHERE %s""";
 
+    /** The limits and the lock of {@code end_external}. Without a key, the key's lock is NULL. */
+    private static final String LOCK_KEY = """
+            SELECT pg_catalog.set_config('idle_in_transaction_session_timeout', '%1$s', true),
+                   pg_catalog.set_config('statement_timeout', '%1$s', true), pg_catalog.set_config('lock_timeout', '5000', true);
+            SELECT pg_catalog.pg_advisory_xact_lock(%2$s(?::text, ?::text, ?::text))""";
+
+    /**
+     * One update, because a second pending version of the row would add an index entry that the key's claims must read. With
+     * {@code claim_token = ?}, the planner could read the whole index of leased commands instead of finding the id.
+     */
+    private static final String COMPLETE = """
+            UPDATE %s t SET status = 'COMPLETED', completed_at = pg_catalog.clock_timestamp(), not_before = NULL, hold = NULL,
+                   claim_token = NULL, claimed_until = NULL
+              FROM (SELECT ?::text AS subscription, ?::uuid AS id) q
+             WHERE %s AND t.claim_token IS NOT DISTINCT FROM ?::uuid AND t.turn <= ? AND t.status = 'PENDING'
+            RETURNING true""";
+
+    private static final String CLAIM_LOST =
+            "the row cannot be leased because this transaction no longer holds its lock";
+
     /**
      * Leases a claimed row, and throws if the claim is lost. Leasing does not raise the revision, or the partition's next
      * owner would skip the record.
      */
     public void acquire(Connection connection, Claim claim, UUID token, Duration lease) throws SQLException {
-        Object[] parameters = Stream.concat(
+        Object[] parameters = leaseParameters(claim, token, lease);
+        if (!Sql.isTrue(connection, select("begin_external", parameters), parameters)) {
+            throw new SQLException(CLAIM_LOST);
+        }
+    }
+
+    /**
+     * Releases the claim's savepoint, leases the row as {@link #acquire} does, and commits, all in one round trip.
+     *
+     * @param readsCancellation whether to look for a request to cancel the command
+     * @return whether it has found such a request
+     * @throws SQLException if the claim is lost, or the commit has failed or is in doubt
+     */
+    public boolean acquireAndCommit(
+            Connection connection, Claim claim, UUID token, Duration lease, boolean readsCancellation)
+            throws SQLException {
+        Object[] parameters = leaseParameters(claim, token, lease);
+        String isLeased = "(" + select("begin_external", parameters) + ")";
+        RoundTrip trip = new RoundTrip()
+                .add(RowTable.RELEASE)
+                .add("SELECT false AS is_cancel_requested, " + Completion.failUnless(isLeased), parameters);
+        if (readsCancellation && table instanceof CommandTable commands && commands.storesCancelRequests(connection)) {
+            trip.add(table.select("is_cancel_requested", 1), claim.id());
+        }
+        try {
+            return trip.add("COMMIT").isTrue(connection);
+        } catch (SQLException error) {
+            throw Completion.meansClaimLost(error) ? new SQLException(CLAIM_LOST, error) : error;
+        }
+    }
+
+    private Object[] leaseParameters(Claim claim, UUID token, Duration lease) {
+        return Stream.concat(
                         Stream.of(table.completionParameters(claim)),
                         Stream.of(claim.request().place().packed(), token, lease.toMillis()))
                 .toArray();
-        if (!Sql.isTrue(connection, select("begin_external", parameters), parameters)) {
-            throw new SQLException("the row cannot be leased because this transaction no longer holds its lock");
-        }
+    }
+
+    /** Ends the lease and stamps the row as completed. Returns false, and changes nothing, when the lease is lost. */
+    public boolean complete(Connection connection, Claim claim, UUID token) throws SQLException {
+        return completion(claim, token).isTrue(connection);
+    }
+
+    /** Like {@link #complete}, and commits in the same round trip. */
+    public boolean completeAndCommit(Connection connection, Claim claim, UUID token) throws SQLException {
+        return completion(claim, token).add("COMMIT").isTrue(connection);
+    }
+
+    private RoundTrip completion(Claim claim, UUID token) {
+        ClaimRequest row = claim.request();
+        return new RoundTrip()
+                .add(
+                        LOCK_KEY.formatted(table.limitMillis, table.names.qualified("lock_key")),
+                        table.channel,
+                        row.source(),
+                        Sql.text(claim.requireRow().orderingKey()))
+                .add(
+                        COMPLETE.formatted(table.table, table.rowCondition),
+                        table.channel,
+                        row.id(),
+                        token,
+                        row.revision());
     }
 
     /** Returns false when the lease is lost. */
@@ -40,7 +115,7 @@ public record Leases(RowTable table) {
         return Sql.isTrue(connection, select("renew_external", parameters), parameters);
     }
 
-    /** Turns the lease into a claim of this transaction, so that the result can be stamped. Empty when the lease is lost. */
+    /** Turns the lease into a claim of this transaction, so that a failure can be stamped. Empty when the lease is lost. */
     public Optional<Claim> convertToClaim(Connection connection, Claim claim, UUID token) throws SQLException {
         ClaimRequest row = claim.request();
         Object key = Sql.text(claim.requireRow().orderingKey());

@@ -6,6 +6,8 @@ import io.tailrace.executor.claim.CommandTable;
 import io.tailrace.executor.claim.Leases;
 import io.tailrace.executor.claim.RowDecision;
 import io.tailrace.executor.metrics.ExecutorMetrics.Outcome;
+import io.tailrace.executor.scrub.RowScrubber;
+import io.tailrace.postgres.Commits;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -47,7 +49,6 @@ final class ExternalRun {
 
     final Claim claim;
     final RowDecision.RunHandler decision;
-    final boolean isCancelRequested;
 
     private final DataSource pool;
     private final Leases leases;
@@ -58,13 +59,12 @@ final class ExternalRun {
     private final Deadline longestRequest;
 
     private volatile long renewedAtNanos = System.nanoTime();
+    private volatile boolean isCancelRequested;
     private boolean abandoned;
     private HandlerWatchdog.@Nullable WatchedRun run;
     private volatile @Nullable RequestAbandoned abandonedRequest;
 
-    /** Leases the row: writes the token in the claim's transaction. */
-    ExternalRun(Connection connection, WorkerContext context, Claim claim, RowDecision.RunHandler decision)
-            throws SQLException {
+    ExternalRun(WorkerContext context, Claim claim, RowDecision.RunHandler decision) {
         this.pool = context.pool();
         this.leases = new Leases(context.channel().table());
         this.duration = context.channel().config().externalLease();
@@ -72,16 +72,36 @@ final class ExternalRun {
         this.decision = decision;
         this.longestRequest = Deadline.after(
                 decision.handler() instanceof RemoteHandler remote ? remote.longestRequest() : Duration.ZERO);
+    }
+
+    /** Writes the token in the claim's transaction, and commits. */
+    void leaseAndCommit(Connection connection) throws SQLException {
         // Only a command that has snoozed can get here with a request; the claim cancels any other.
-        this.isCancelRequested = decision.handler() instanceof RemoteHandler
-                && claim.requireRow().progress().revision() > 0
-                && leases.table() instanceof CommandTable commands
-                && commands.isCancelRequested(connection, claim.id());
-        leases.acquire(connection, claim, token, nextLease());
+        boolean mayHaveRequest = decision.handler() instanceof RemoteHandler
+                && claim.requireRow().progress().revision() > 0;
+        isCancelRequested = leases.acquireAndCommit(connection, claim, token, nextLease(), mayHaveRequest);
+    }
+
+    /** Whether a webhook's command had a request to cancel it when it was leased. */
+    boolean isCancelRequested() {
+        return isCancelRequested;
     }
 
     private Duration nextLease() {
         return Collections.max(List.of(duration, longestRequest.remaining()));
+    }
+
+    /** Completes the row, erases its secrets, and commits. Returns false, and changes nothing, when the lease is lost. */
+    boolean completeAndCommit(Connection connection, RowScrubber scrubber) throws SQLException {
+        if (!scrubber.needsScrub(claim.request(), claim.name())) {
+            return leases.completeAndCommit(connection, claim, token);
+        }
+        if (!leases.complete(connection, claim, token)) {
+            return false;
+        }
+        scrubber.scrub(connection, claim);
+        Commits.commit(connection);
+        return true;
     }
 
     /** Turns the lease into a claim of this transaction. Empty when the lease is lost. */

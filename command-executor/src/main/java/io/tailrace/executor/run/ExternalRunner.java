@@ -3,10 +3,8 @@ package io.tailrace.executor.run;
 import io.tailrace.contract.SafeText;
 import io.tailrace.executor.claim.Claim;
 import io.tailrace.executor.claim.RowDecision;
-import io.tailrace.executor.connection.RowTransaction;
 import io.tailrace.executor.handler.ExternalHandler;
 import io.tailrace.executor.metrics.ExecutorMetrics.BackoffReason;
-import io.tailrace.postgres.Commits;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -29,9 +27,10 @@ record ExternalRunner(WorkerContext context, HandlerInvoker invoker, RowStamper 
     void lease(Connection connection, KeyBatch batch, Claim claim, RowDecision.RunHandler decision)
             throws SQLException {
         context.recordStart(batch.current(), claim);
+        ExternalRun run = new ExternalRun(context, claim, decision);
         // Before the commit: if its acknowledgement is lost, only this worker can return the lease early.
-        batch.state().lease(new ExternalRun(connection, context, claim, decision));
-        Commits.commit(connection);
+        batch.state().lease(run);
+        run.leaseAndCommit(connection);
     }
 
     void call(ClaimState state, Runnable onEntry) {
@@ -68,22 +67,40 @@ record ExternalRunner(WorkerContext context, HandlerInvoker invoker, RowStamper 
         ClaimState state = batch.state();
         ClaimState.WithLease phase = state.require(ClaimState.WithLease.class);
         RowDecision failure = phase instanceof ClaimState.Called called ? called.failure() : NOT_CALLED;
-        Claim claim = phase.run().convertToClaim(connection).orElse(null);
-        if (claim == null) {
+        boolean hadLease = failure == null
+                ? stampSuccess(connection, batch, phase.run())
+                : stampFailure(connection, batch, phase.run(), failure);
+        if (!hadLease) {
             connection.rollback();
             state.dropLease();
             onLeaseLost(batch, phase);
-        } else if (failure instanceof RowDecision.ClaimAgain repeat) {
-            phase.run().reserveForAbandonedRequest(connection);
-            connection.commit();
-            state.dropLease();
-            batch.repeat(repeat);
-        } else if (failure != null) {
-            phase.run().reserveIfStillWorking(connection, failure);
-            stamper.stamp(connection, batch, claim, failure);
-        } else if (!stamper.complete(RowTransaction.on(connection), batch, claim, phase.run().decision)) {
-            throw RowStamper.claimLost();
         }
+    }
+
+    private boolean stampSuccess(Connection connection, KeyBatch batch, ExternalRun run) throws SQLException {
+        if (!run.completeAndCommit(connection, context.scrubber())) {
+            return false;
+        }
+        stamper.onCompleted(batch, run.claim);
+        return true;
+    }
+
+    private boolean stampFailure(Connection connection, KeyBatch batch, ExternalRun run, RowDecision failure)
+            throws SQLException {
+        Claim claim = run.convertToClaim(connection).orElse(null);
+        if (claim == null) {
+            return false;
+        }
+        if (failure instanceof RowDecision.ClaimAgain repeat) {
+            run.reserveForAbandonedRequest(connection);
+            connection.commit();
+            batch.state().dropLease();
+            batch.repeat(repeat);
+        } else {
+            run.reserveIfStillWorking(connection, failure);
+            stamper.stamp(connection, batch, claim, failure);
+        }
+        return true;
     }
 
     private static void onLeaseLost(KeyBatch batch, ClaimState.WithLease phase) {

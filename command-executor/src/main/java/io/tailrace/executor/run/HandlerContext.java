@@ -52,7 +52,7 @@ class HandlerContext implements CommandContext, WebhookContext {
 
     static HandlerContext of(ExternalRun run, CommandHandler handler, Channel channel) {
         HandlerContext context = of(run.claim, null, handler, channel);
-        context.isCancelRequested = run.isCancelRequested;
+        context.isCancelRequested = run.isCancelRequested();
         return context;
     }
 

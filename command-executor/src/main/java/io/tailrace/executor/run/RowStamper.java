@@ -12,7 +12,6 @@ import io.tailrace.executor.claim.RowDecision;
 import io.tailrace.executor.claim.RowTable;
 import io.tailrace.executor.claim.Stamp;
 import io.tailrace.executor.connection.RowTransaction;
-import io.tailrace.executor.handler.ExternalHandler;
 import io.tailrace.executor.handler.RunInterceptor;
 import io.tailrace.executor.metrics.ExecutorMetrics.BackoffReason;
 import io.tailrace.executor.metrics.ExecutorMetrics.Outcome;
@@ -74,25 +73,27 @@ final class RowStamper {
     boolean complete(RowTransaction transaction, KeyBatch batch, Claim claim, RowDecision.RunHandler run)
             throws SQLException {
         transaction.whyNotReleased().ifPresent(cause -> sharing.exclude(claim, cause));
-        boolean commitsApart = run.handler() instanceof ExternalHandler
-                || context.scrubber().needsScrub(claim.request(), claim.name())
-                || transaction.mayHaveCallbacks();
+        boolean commitsApart =
+                context.scrubber().needsScrub(claim.request(), claim.name()) || transaction.mayHaveCallbacks();
         boolean committed = commitsApart
-                ? completeThenCommit(transaction, batch, claim, run)
+                ? completeThenCommit(transaction, batch, claim)
                 : completeWithCommit(transaction, batch, claim, defersFlush && !run.probe());
         if (committed) {
-            log.completed(claim);
-            context.pauses().breakers().onSuccess(claim);
-            done(batch, claim);
+            onCompleted(batch, claim);
         }
         return committed;
     }
 
-    private boolean completeThenCommit(
-            RowTransaction transaction, KeyBatch batch, Claim claim, RowDecision.RunHandler run) throws SQLException {
+    /** Finishes the current row, whose completion has committed. */
+    void onCompleted(KeyBatch batch, Claim claim) {
+        log.completed(claim);
+        context.pauses().breakers().onSuccess(claim);
+        done(batch, claim);
+    }
+
+    private boolean completeThenCommit(RowTransaction transaction, KeyBatch batch, Claim claim) throws SQLException {
         Connection connection = transaction.connection();
-        boolean hasSavepoint = !(run.handler() instanceof ExternalHandler);
-        if (!(hasSavepoint ? table.releaseAndComplete(connection, claim) : table.complete(connection, claim))) {
+        if (!table.releaseAndComplete(connection, claim)) {
             return false;
         }
         context.scrubber().scrub(connection, claim);

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.record.Place;
 import io.tailrace.executor.claim.Claim.Verdict;
+import io.tailrace.postgres.Sql;
 import io.tailrace.schema.Scope;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
@@ -17,8 +18,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.UUID;
+import java.util.function.IntFunction;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests that the cost of a claim does not grow with the number of blocked or finished rows of its key. */
 @RealParts
@@ -95,6 +100,48 @@ class ClaimCostTest {
             }
             connection.commit();
             assertThat(indexReads(connection) - before).isLessThan(100);
+        }
+    }
+
+    /**
+     * The snapshot keeps the index entry of each finished lease, and each later claim of the key reads it. That is one entry for
+     * each pair of rows. Other keys must not pay for it, although the statistics say that no row is leased.
+     */
+    @ParameterizedTest
+    @EnumSource
+    void leaseUnderAnOpenSnapshotLeavesOneIndexEntryToItsOwnKey(RowKind kind, Stack stack) throws Exception {
+        int rows = 200;
+        try (Connection snapshot = ClaimDatabase.open(stack)) {
+            Sql.run(snapshot, "SET TRANSACTION ISOLATION LEVEL REPEATABLE READ; SELECT 1");
+
+            assertThat(readsOfLeases(kind, stack, rows, row -> "busy")).isLessThan(rows * (rows - 1L) / 2 + 10L * rows);
+            assertThat(readsOfLeases(kind, stack, rows, row -> "key-" + row)).isLessThan(10L * rows);
+        }
+    }
+
+    private static long readsOfLeases(RowKind kind, Stack stack, int rows, IntFunction<String> keyOfRow)
+            throws SQLException {
+        List<ClaimRequest> requests;
+        try (Connection admin = stack.connect()) {
+            // With few rows, reading the whole table is the best plan.
+            Sql.run(admin, """
+                    INSERT INTO tailrace.internal_command (command_name) SELECT 'other' FROM generate_series(1, 2000);
+                    INSERT INTO tailrace.delivery (subscription, event_id, status)
+                        SELECT 'billing', gen_random_uuid(), 'COMPLETED' FROM generate_series(1, 2000)""");
+            requests =
+                    kind.due(admin, IntStream.range(0, rows).mapToObj(keyOfRow).toArray(String[]::new));
+            Sql.run(admin, "ANALYZE " + kind.tableName + "; SELECT pg_stat_force_next_flush()");
+        }
+        Leases leases = new Leases(kind.table());
+        try (Connection connection = ClaimDatabase.open(stack)) {
+            long before = indexReads(connection);
+            for (ClaimRequest request : requests) {
+                UUID token = UUID.randomUUID();
+                Claim claim = leases.table().claim(connection, request);
+                leases.acquireAndCommit(connection, claim, token, Duration.ofMinutes(5), false);
+                assertThat(leases.completeAndCommit(connection, claim, token)).isTrue();
+            }
+            return indexReads(connection) - before;
         }
     }
 

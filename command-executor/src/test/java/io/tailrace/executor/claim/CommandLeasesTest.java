@@ -57,9 +57,9 @@ class CommandLeasesTest {
             assertThat(leases.convertToClaim(connection, claimed, UUID.randomUUID()))
                     .isEmpty();
             connection.rollback();
-            Claim reclaimed = leases.convertToClaim(connection, claimed, token).orElseThrow();
-            assertThat(table.complete(connection, reclaimed)).isTrue();
-            connection.commit();
+            assertThat(leases.completeAndCommit(connection, claimed, UUID.randomUUID()))
+                    .isFalse();
+            assertThat(leases.completeAndCommit(connection, claimed, token)).isTrue();
             assertThat(claim(connection, greater, 6, 0)).isEqualTo(Verdict.RUN);
         }
     }
@@ -101,6 +101,7 @@ class CommandLeasesTest {
             assertThat(leases.renew(connection, cancelled.request(), token, LEASE))
                     .isFalse();
             assertThat(leases.convertToClaim(connection, cancelled, token)).isEmpty();
+            assertThat(leases.completeAndCommit(connection, cancelled, token)).isFalse();
             connection.rollback();
 
             // An operator can also run it now. A renewal would block that run, although its own result could not be
@@ -181,8 +182,7 @@ class CommandLeasesTest {
     private Claim acquireLease(Connection connection, UUID id, long offset) throws SQLException {
         Claim claimed = table.claim(connection, request(id, keyOf(connection, id), offset, 0));
         assertThat(claimed.verdict()).isEqualTo(Verdict.RUN);
-        leases.acquire(connection, claimed, token, LEASE);
-        connection.commit();
+        leases.acquireAndCommit(connection, claimed, token, LEASE, false);
         return claimed;
     }
 

@@ -1,5 +1,7 @@
 package io.tailrace.executor.claim;
 
+import com.zaxxer.hikari.pool.HikariPool;
+import io.tailrace.executor.run.RowWorker;
 import java.io.FilterInputStream;
 import java.io.FilterOutputStream;
 import java.io.IOException;
@@ -7,6 +9,7 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.net.InetAddress;
 import java.net.Socket;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import javax.net.SocketFactory;
 
@@ -14,6 +17,18 @@ import javax.net.SocketFactory;
 public final class CountingSockets extends SocketFactory {
 
     static final AtomicInteger ROUND_TRIPS = new AtomicInteger();
+
+    /** Those of an executor's workers. Leaves out the pool's check of an idle connection, which depends on time. */
+    public static final AtomicInteger ROUND_TRIPS_OF_WORKERS = new AtomicInteger();
+
+    private static void count() {
+        ROUND_TRIPS.incrementAndGet();
+        List<String> callers = StackWalker.getInstance()
+                .walk(frames -> frames.map(StackWalker.StackFrame::getClassName).toList());
+        if (callers.contains(RowWorker.class.getName()) && !callers.contains(HikariPool.class.getName())) {
+            ROUND_TRIPS_OF_WORKERS.incrementAndGet();
+        }
+    }
 
     @Override
     public Socket createSocket() {
@@ -36,7 +51,9 @@ public final class CountingSockets extends SocketFactory {
                 return new FilterInputStream(super.getInputStream()) {
                     @Override
                     public int read(byte[] bytes, int offset, int length) throws IOException {
-                        ROUND_TRIPS.addAndGet(hasWritten ? 1 : 0);
+                        if (hasWritten) {
+                            count();
+                        }
                         hasWritten = false;
                         return in.read(bytes, offset, length);
                     }

@@ -65,11 +65,32 @@ class EventLeasesTest {
                 .isEmpty();
         assertThat(leases.convertToClaim(connection, leased, UUID.randomUUID())).isEmpty();
         assertThat(leases.renew(connection, event, token, LEASE)).isTrue();
-        assertThat(table.complete(connection, end(leased))).isTrue();
-        connection.commit();
+        assertThat(leases.completeAndCommit(connection, leased, UUID.randomUUID()))
+                .isFalse();
+        assertThat(leases.completeAndCommit(connection, leased, token)).isTrue();
 
         assertThat(verdict(event)).isEqualTo(Verdict.SETTLED);
         assertThat(verdict(event(6))).isEqualTo(Verdict.RUN);
+    }
+
+    @Test
+    void successOfAnOlderRevisionIsDiscarded() throws SQLException {
+        ClaimRequest event = event(5);
+        Claim leased = lease(event);
+        set(event, "turn = 1");
+
+        assertThat(leases.completeAndCommit(connection, leased, token)).isFalse();
+    }
+
+    /** Another worker may be queueing later events behind the leased one. */
+    @Test
+    void successHoldsTheLockOfItsKey(Stack stack) throws SQLException {
+        assertThat(leases.complete(connection, lease(event(5)), token)).isTrue();
+
+        try (Connection other = stack.connect()) {
+            String lock = "SELECT pg_try_advisory_xact_lock(tailrace.lock_key('crm', 'ns/db', ?))";
+            assertThat(Sql.isTrue(other, lock, key)).isFalse();
+        }
     }
 
     @Test
@@ -121,7 +142,7 @@ class EventLeasesTest {
         Claim later = lease(event(5));
 
         assertThat(verdict(replay)).isEqualTo(Verdict.BUSY);
-        table.complete(connection, end(later));
+        leases.complete(connection, later, token);
         assertThat(table.claim(connection, replay).verdict()).isEqualTo(Verdict.RUN);
         assertThat(verdict(replay)).isEqualTo(Verdict.RUN);
     }
@@ -147,6 +168,9 @@ class EventLeasesTest {
         connection.rollback();
 
         assertThatThrownBy(() -> leases.acquire(connection, old, token, LEASE)).hasMessageContaining("no longer holds");
+        Sql.run(connection, RowTable.SAVEPOINT);
+        assertThatThrownBy(() -> leases.acquireAndCommit(connection, old, token, LEASE, false))
+                .hasMessageContaining("no longer holds");
     }
 
     @Test
@@ -165,8 +189,7 @@ class EventLeasesTest {
     private Claim lease(ClaimRequest event) throws SQLException {
         Claim claim = table.claim(connection, event);
         assertThat(claim.verdict()).isEqualTo(Verdict.RUN);
-        leases.acquire(connection, claim, token, LEASE);
-        connection.commit();
+        leases.acquireAndCommit(connection, claim, token, LEASE, false);
         return claim;
     }
 

@@ -18,6 +18,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Properties;
+import java.util.UUID;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -58,6 +59,40 @@ class RowTableTest {
     void close() throws SQLException {
         for (Connection connection : List.of(worker, other, admin)) {
             connection.close();
+        }
+    }
+
+    /** The second run follows a snooze, so its lease also reads whether the command is to be cancelled. */
+    @ParameterizedTest
+    @EnumSource
+    void leaseNeedsThreeRoundTripsAlsoAfterAWaitAndWithoutPreparedStatements(RowKind kind) throws SQLException {
+        Sql.run(admin, "GRANT EXECUTE ON ALL FUNCTIONS IN SCHEMA tailrace TO \"" + admin.getCatalog() + '"');
+        RowTable table = kind.table();
+        if (table instanceof CommandTable commands) {
+            assertThat(commands.storesCancelRequests(admin)).isTrue();
+        }
+        for (int threshold : new int[] {0, 1}) {
+            worker.unwrap(PGConnection.class).setPrepareThreshold(threshold);
+            List<ClaimRequest> rows = kind.due(admin, "a", "", "a");
+            RowDecision snooze = Decisions.waiting(0, RetryTime.after(Duration.ZERO), null);
+            assertThat(table.stamp(other, table.claim(other, rows.get(0)), snooze, false))
+                    .isPresent();
+            other.commit();
+            rows.set(0, rows.get(0).withRevision(1));
+
+            assertThat(roundTrips(() -> runLeased(table, rows))).isEqualTo(3 * 3);
+            assertThat(kind.completed(admin)).containsAll(RowKind.ids(rows));
+        }
+    }
+
+    private void runLeased(RowTable table, List<ClaimRequest> rows) throws SQLException {
+        Leases leases = new Leases(table);
+        for (ClaimRequest row : rows) {
+            UUID token = UUID.randomUUID();
+            Claim claim = table.claim(worker, row);
+            assertThat(leases.acquireAndCommit(worker, claim, token, Duration.ofMinutes(5), row.revision() > 0))
+                    .isFalse();
+            assertThat(leases.completeAndCommit(worker, claim, token)).isTrue();
         }
     }
 
