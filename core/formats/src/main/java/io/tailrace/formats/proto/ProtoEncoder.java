@@ -3,16 +3,22 @@ package io.tailrace.formats.proto;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.BooleanNode;
 import com.fasterxml.jackson.databind.node.TextNode;
+import com.google.protobuf.Any;
+import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Descriptors.OneofDescriptor;
+import com.google.protobuf.FieldMask;
+import com.google.protobuf.Timestamp;
 import com.google.protobuf.Value;
 import com.google.protobuf.WireFormat;
 import io.tailrace.contract.format.Checked;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.formats.schema.Walk;
-import java.nio.charset.StandardCharsets;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -25,12 +31,15 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Checks one payload by encoding it, so that the two cannot disagree. It takes Protobuf's JSON mapping without the
- * coercions that the libraries add, and writes the bytes that generated code would. Single-use.
+ * coercions that the libraries add, and gives {@link CodedOutputStream} the fields as generated code would. Single-use.
  */
 final class ProtoEncoder {
 
     /** Protobuf's readers refuse more. One level of JSON in a Struct takes three. */
     private static final int MAX_NESTED_MESSAGES = 100;
+
+    /** Each nested message has a buffer, and most messages are small. The library's default is 4 KiB. */
+    private static final int BUFFER_BYTES = 64;
 
     /** One spelling for each number, so that two keys of an object cannot mean the same entry. */
     private static final Pattern INTEGER_KEY = Pattern.compile("0|-?[1-9][0-9]{0,19}");
@@ -42,12 +51,16 @@ final class ProtoEncoder {
     private final boolean hasSecrets;
     private final boolean rounds;
     private final Walk walk = new Walk();
-    private final WireBuffer out = new WireBuffer();
     private int depth;
     private boolean hasDeclaredNames;
     private boolean hasJsonNames;
 
     private record Member(FieldDescriptor field, String name, JsonNode value) {}
+
+    @FunctionalInterface
+    private interface Content {
+        void writeTo(CodedOutputStream out) throws IOException;
+    }
 
     ProtoEncoder(MessageTypes types, boolean hasSecrets, boolean rounds) {
         this.types = types;
@@ -57,31 +70,44 @@ final class ProtoEncoder {
 
     /** @param type a message at the top of its file */
     Checked encode(Descriptor type, JsonNode payload) {
-        // Confluent's message indexes: their count, then each. A single zero stands for the first message.
-        if (type.getIndex() > 0) {
-            out.varint(CodedOutputStream.encodeZigZag64(1));
-        }
-        out.varint(CodedOutputStream.encodeZigZag64(type.getIndex()));
-        message(type, payload);
-        return walk.count() == 0
-                ? Checked.fits(Bytes.of(out.toArray()), hasDeclaredNames)
-                : Checked.violates(walk.violations());
+        byte[] body = bytesOf(out -> {
+            // Confluent's message indexes: their count, then each. A single zero stands for the first message.
+            if (type.getIndex() > 0) {
+                out.writeSInt32NoTag(1);
+            }
+            out.writeSInt32NoTag(type.getIndex());
+            message(type, payload, out);
+        });
+        return walk.count() == 0 ? Checked.fits(Bytes.of(body), hasDeclaredNames) : Checked.violates(walk.violations());
     }
 
-    private void message(Descriptor type, JsonNode node) {
+    /** A length precedes its content, so the content is written apart first. */
+    private static byte[] bytesOf(Content content) {
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        CodedOutputStream out = CodedOutputStream.newInstance(bytes, BUFFER_BYTES);
+        try {
+            content.writeTo(out);
+            out.flush();
+        } catch (IOException e) {
+            throw new UncheckedIOException("A stream in memory has failed", e);
+        }
+        return bytes.toByteArray();
+    }
+
+    private void message(Descriptor type, JsonNode node, CodedOutputStream out) throws IOException {
         Shape shape = types.shape(type);
         switch (shape.form()) {
-            case OBJECT -> object(shape, node, false);
-            case UNWRAPPED -> field(shape.fields().get(0), node);
-            case VALUE -> field(type.findFieldByNumber(kindOf(node)), node);
-            case TIMESTAMP -> time(TextForms.parseTimestamp(node), "a time in RFC 3339, with its offset");
-            case DURATION -> time(TextForms.parseDuration(node), "a duration in seconds, such as \"1.5s\"");
-            case FIELD_MASK -> fieldMask(node);
-            case ANY -> any(node);
+            case OBJECT -> object(shape, node, false, out);
+            case UNWRAPPED -> field(shape.fields().get(0), node, out);
+            case VALUE -> field(type.findFieldByNumber(kindOf(node)), node, out);
+            case TIMESTAMP -> time(TextForms.parseTimestamp(node), "a time in RFC 3339, with its offset", out);
+            case DURATION -> time(TextForms.parseDuration(node), "a duration in seconds, such as \"1.5s\"", out);
+            case FIELD_MASK -> fieldMask(node, out);
+            case ANY -> any(node, out);
         }
     }
 
-    private void object(Shape shape, JsonNode node, boolean isInAny) {
+    private void object(Shape shape, JsonNode node, boolean isInAny, CodedOutputStream out) throws IOException {
         if (!node.isObject()) {
             walk.expected("an object");
             return;
@@ -99,7 +125,7 @@ final class ProtoEncoder {
                     walk.expected("only one field of oneof " + oneOf.getName());
                 }
                 checkSpelling(shape, member);
-                field(field, member.value());
+                field(field, member.value(), out);
             }
             walk.leave();
             previous = field;
@@ -160,43 +186,43 @@ final class ProtoEncoder {
                                 && field.getMessageType().equals(Value.getDescriptor())));
     }
 
-    private void field(FieldDescriptor field, JsonNode node) {
+    private void field(FieldDescriptor field, JsonNode node, CodedOutputStream out) throws IOException {
         if (field.isMapField()) {
-            map(field, node);
+            map(field, node, out);
         } else if (field.isRepeated()) {
-            list(field, node);
+            list(field, node, out);
         } else {
-            value(field, node, field.hasPresence());
+            value(field, node, field.hasPresence(), out);
         }
     }
 
-    private void list(FieldDescriptor field, JsonNode node) {
+    private void list(FieldDescriptor field, JsonNode node, CodedOutputStream out) throws IOException {
         if (!node.isArray()) {
             walk.expected("an array");
-            return;
+        } else if (field.isPacked() && !node.isEmpty()) {
+            out.writeByteArray(field.getNumber(), bytesOf(packed -> elements(field, node, packed)));
+        } else {
+            elements(field, node, out);
         }
-        boolean isPacked = field.isPacked() && !node.isEmpty();
-        int start = isPacked ? out.begin(field.getNumber()) : 0;
+    }
+
+    private void elements(FieldDescriptor field, JsonNode node, CodedOutputStream out) throws IOException {
         for (int i = 0; i < node.size() && !walk.isFull(); i++) {
             walk.enter(i);
-            if (isPacked) {
-                out.number(field.getLiteType().getWireType(), bits(field, node.get(i)));
+            if (field.isPacked()) {
+                number(field, bits(field, node.get(i)), out);
             } else {
-                value(field, node.get(i), true);
+                value(field, node.get(i), true, out);
             }
             walk.leave();
         }
-        if (isPacked) {
-            out.end(start);
-        }
     }
 
-    private void map(FieldDescriptor field, JsonNode node) {
+    private void map(FieldDescriptor field, JsonNode node, CodedOutputStream out) throws IOException {
         if (!node.isObject()) {
             walk.expected("an object");
             return;
         }
-        FieldDescriptor keyField = MessageTypes.keyOf(field);
         if (node.isEmpty() || !descend()) {
             return;
         }
@@ -205,18 +231,22 @@ final class ProtoEncoder {
                 break;
             }
             walk.enterKey();
-            int start = out.begin(field.getNumber());
-            JsonNode key = key(keyField, entry.getKey());
-            if (key == null) {
-                walk.expected("a key of type " + Scalars.expectation(keyField));
-            } else {
-                value(keyField, key, true);
-            }
-            value(MessageTypes.valueOf(field), entry.getValue(), true);
-            out.end(start);
+            out.writeByteArray(field.getNumber(), bytesOf(inner -> entry(field, entry, inner)));
             walk.leave();
         }
         depth--;
+    }
+
+    private void entry(FieldDescriptor map, Map.Entry<String, JsonNode> entry, CodedOutputStream out)
+            throws IOException {
+        FieldDescriptor keyField = MessageTypes.keyOf(map);
+        JsonNode key = key(keyField, entry.getKey());
+        if (key == null) {
+            walk.expected("a key of type " + Scalars.expectation(keyField));
+        } else {
+            value(keyField, key, true, out);
+        }
+        value(MessageTypes.valueOf(map), entry.getValue(), true, out);
     }
 
     private static @Nullable JsonNode key(FieldDescriptor field, String name) {
@@ -233,23 +263,32 @@ final class ProtoEncoder {
     }
 
     /** @param keepsDefault whether zero and the empty string are written too */
-    private void value(FieldDescriptor field, JsonNode node, boolean keepsDefault) {
+    private void value(FieldDescriptor field, JsonNode node, boolean keepsDefault, CodedOutputStream out)
+            throws IOException {
         int wireType = field.getLiteType().getWireType();
         if (MessageTypes.isMessage(field)) {
-            nested(field, node);
+            nested(field, node, out);
         } else if (wireType == WireFormat.WIRETYPE_LENGTH_DELIMITED) {
             byte[] bytes = Scalars.bytes(field, node);
             if (bytes == null) {
                 walk.expected(Scalars.expectation(field));
             } else if (keepsDefault || bytes.length > 0) {
-                out.delimited(field.getNumber(), bytes);
+                out.writeByteArray(field.getNumber(), bytes);
             }
         } else {
             long bits = bits(field, node);
             if (keepsDefault || bits != 0) {
-                out.tag(field.getNumber(), wireType);
-                out.number(wireType, bits);
+                out.writeTag(field.getNumber(), wireType);
+                number(field, bits, out);
             }
+        }
+    }
+
+    private static void number(FieldDescriptor field, long bits, CodedOutputStream out) throws IOException {
+        switch (field.getLiteType().getWireType()) {
+            case WireFormat.WIRETYPE_FIXED32 -> out.writeFixed32NoTag((int) bits);
+            case WireFormat.WIRETYPE_FIXED64 -> out.writeFixed64NoTag(bits);
+            default -> out.writeUInt64NoTag(bits);
         }
     }
 
@@ -261,18 +300,16 @@ final class ProtoEncoder {
         return bits.orElse(0);
     }
 
-    private void nested(FieldDescriptor field, JsonNode node) {
+    private void nested(FieldDescriptor field, JsonNode node, CodedOutputStream out) throws IOException {
         if (!descend()) {
             return;
         }
         if (field.getType() == FieldDescriptor.Type.GROUP) {
-            out.tag(field.getNumber(), WireFormat.WIRETYPE_START_GROUP);
-            message(field.getMessageType(), node);
-            out.tag(field.getNumber(), WireFormat.WIRETYPE_END_GROUP);
+            out.writeTag(field.getNumber(), WireFormat.WIRETYPE_START_GROUP);
+            message(field.getMessageType(), node, out);
+            out.writeTag(field.getNumber(), WireFormat.WIRETYPE_END_GROUP);
         } else {
-            int start = out.begin(field.getNumber());
-            message(field.getMessageType(), node);
-            out.end(start);
+            out.writeByteArray(field.getNumber(), bytesOf(inner -> message(field.getMessageType(), node, inner)));
         }
         depth--;
     }
@@ -297,31 +334,30 @@ final class ProtoEncoder {
         };
     }
 
-    private void time(TextForms.@Nullable Time time, String expectation) {
+    /** A Duration has the same fields as a Timestamp. */
+    private void time(TextForms.@Nullable Time time, String expectation, CodedOutputStream out) throws IOException {
         if (time == null) {
             walk.expected(expectation);
             return;
         }
         if (time.seconds() != 0) {
-            out.tag(1, WireFormat.WIRETYPE_VARINT);
-            out.varint(time.seconds());
+            out.writeInt64(Timestamp.SECONDS_FIELD_NUMBER, time.seconds());
         }
         if (time.nanos() != 0) {
-            out.tag(2, WireFormat.WIRETYPE_VARINT);
-            out.varint(time.nanos());
+            out.writeInt32(Timestamp.NANOS_FIELD_NUMBER, time.nanos());
         }
     }
 
-    private void fieldMask(JsonNode node) {
+    private void fieldMask(JsonNode node, CodedOutputStream out) throws IOException {
         List<String> paths = node.isTextual() ? TextForms.parseFieldMask(node.textValue()) : null;
         if (paths == null) {
             walk.expected("a field mask, such as \"user.displayName,photo\"");
         } else {
-            paths.forEach(path -> out.delimited(1, path.getBytes(StandardCharsets.UTF_8)));
+            FieldMask.newBuilder().addAllPaths(paths).build().writeTo(out);
         }
     }
 
-    private void any(JsonNode node) {
+    private void any(JsonNode node, CodedOutputStream out) throws IOException {
         if (node.isObject() && node.isEmpty()) {
             return;
         }
@@ -331,23 +367,20 @@ final class ProtoEncoder {
             walk.expected("an object whose @type ends in / and a message that the contract declares or imports");
             return;
         }
-        out.delimited(1, url.getBytes(StandardCharsets.UTF_8));
-        int before = out.size();
-        int start = out.begin(2);
+        ByteString value = ByteString.copyFrom(bytesOf(inner -> contentOfAny(type, node, inner)));
+        Any.newBuilder().setTypeUrl(url).setValue(value).build().writeTo(out);
+    }
+
+    private void contentOfAny(Descriptor type, JsonNode node, CodedOutputStream out) throws IOException {
         Shape shape = types.shape(type);
         if (shape.form() == Shape.Form.OBJECT) {
-            object(shape, node, true);
+            object(shape, node, true, out);
         } else if (node.size() == 2 && node.has("value")) {
             walk.enter("value");
-            message(type, node.get("value"));
+            message(type, node.get("value"), out);
             walk.leave();
         } else {
             walk.expected("only @type and value, for a well-known type");
-        }
-        if (out.size() == start) {
-            out.truncate(before);
-        } else {
-            out.end(start);
         }
     }
 }

@@ -12,6 +12,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.DynamicMessage;
+import com.google.protobuf.UnknownFieldSet;
 import io.tailrace.contract.format.InvalidContractException;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.formats.schema.Compiled;
@@ -171,19 +172,19 @@ class ProtoConversionTest {
 
     @Test
     void boundsWhatBodyCanBecome() throws Exception {
-        WireBuffer deep = new WireBuffer();
-        deep.varint(0);
-        int[] starts = new int[5_000];
-        Arrays.setAll(starts, i -> deep.begin(8));
-        for (int i = starts.length - 1; i >= 0; i--) {
-            deep.end(starts[i]);
+        ByteString deep = ByteString.EMPTY;
+        for (int i = 0; i < 5_000; i++) {
+            UnknownFieldSet.Field next =
+                    UnknownFieldSet.Field.newBuilder().addLengthDelimited(deep).build();
+            deep = UnknownFieldSet.newBuilder().addField(8, next).build().toByteString();
         }
+        Bytes nested = Bytes.of(ByteString.copyFrom(new byte[1]).concat(deep).toByteArray());
         Compiled longNames = compile(PROTO3 + "message M { repeated M m = 1; int32 " + "n".repeat(9_000) + " = 2; }");
         Bytes manyZeros = Bytes.of(ByteString.copyFrom(hex("0202 0a 80897a").array())
                 .concat(ByteString.copyFrom(new byte[2_000_000]))
                 .toByteArray());
 
-        assertThat(schema.decode(Bytes.of(deep.toArray())).problem()).contains("100 levels");
+        assertThat(schema.decode(nested).problem()).contains("100 levels");
         assertThat(schema.decode(manyZeros).problem()).contains("1000000 fields");
         assertThat(schema.decode(hex("0202" + "1a00".repeat(110_000))).problem())
                 .contains(Limits.VALUES + " values");

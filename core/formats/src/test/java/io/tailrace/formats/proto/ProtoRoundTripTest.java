@@ -40,6 +40,7 @@ class ProtoRoundTripTest {
 
         Bytes body = encode(schema, printer.print(message));
         assertThat(parse(type, body)).as(text).isEqualTo(message);
+        assertThat(body.array()).as(text).isEqualTo(framed(message).array());
         assertThat(encode(schema, printer.preservingProtoFieldNames().print(message)))
                 .isEqualTo(body);
 
