@@ -40,6 +40,12 @@ public final class SpellingSuggestion {
                 .findFirst();
     }
 
+    /** Whether the texts are equal but for at most one added, missing or wrong character, or one swapped pair. */
+    public static boolean isOneSlipFrom(String text, String word) {
+        // The text may be huge and come from another service, and a distance costs the product of both lengths.
+        return Math.abs(text.length() - word.length()) <= 1 && distance(text, word) <= 1;
+    }
+
     private static Optional<String> nearest(String normalized, List<String> known, ToIntFunction<String> maxDistance) {
         return known.stream()
                 .filter(path -> distance(normalized, path) <= maxDistance.applyAsInt(path))

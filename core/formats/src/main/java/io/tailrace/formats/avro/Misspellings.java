@@ -1,7 +1,7 @@
 package io.tailrace.formats.avro;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.tailrace.formats.schema.Spelling;
+import io.tailrace.contract.config.SpellingSuggestion;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -63,7 +63,7 @@ final class Misspellings {
         return known.stream()
                 .filter(name -> name.length() < MIN_LETTERS
                         ? letters.equals(name)
-                        : Spelling.isOneSlipFrom(letters, letters(name)))
+                        : SpellingSuggestion.isOneSlipFrom(letters, letters(name)))
                 .findFirst();
     }
 

@@ -1,10 +1,10 @@
 package io.tailrace.formats.json;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.tailrace.contract.config.SpellingSuggestion;
 import io.tailrace.contract.format.InvalidContractException;
 import io.tailrace.formats.json.Subschema.Document;
 import io.tailrace.formats.schema.SecretMarker;
-import io.tailrace.formats.schema.Spelling;
 import io.tailrace.formats.schema.UnappliedRules;
 import java.util.ArrayList;
 import java.util.List;
@@ -165,7 +165,8 @@ final class Lint {
                         .filter(name -> letters(name).equals(letters))
                         .findFirst())
                 .or(() -> Term.names().stream()
-                        .filter(name -> name.length() >= MIN_LETTERS && Spelling.isOneSlipFrom(letters, letters(name)))
+                        .filter(name -> name.length() >= MIN_LETTERS
+                                && SpellingSuggestion.isOneSlipFrom(letters, letters(name)))
                         .findFirst());
     }
 

@@ -1,5 +1,6 @@
 package io.tailrace.formats.schema;
 
+import io.tailrace.contract.config.SpellingSuggestion;
 import java.util.Locale;
 import java.util.regex.Pattern;
 
@@ -16,7 +17,7 @@ public final class SecretMarker {
     public static boolean isMisspelt(String property) {
         String letters = NOT_A_LETTER.matcher(property.toLowerCase(Locale.ROOT)).replaceAll("");
         return !property.equals(NAME)
-                && (Spelling.isOneSlipFrom(letters, "xsecret")
+                && (SpellingSuggestion.isOneSlipFrom(letters, "xsecret")
                         || letters.equals("secrets")
                         || letters.equals("issecret")
                         || letters.equals("xissecret"));

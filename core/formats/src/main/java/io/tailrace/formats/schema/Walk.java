@@ -70,14 +70,6 @@ public final class Walk {
         return count;
     }
 
-    /** Forgets the violations since {@link #count} returned the given number, for example those of a union's branch. */
-    public void rollBack(int earlierCount) {
-        count = earlierCount;
-        violations
-                .subList(Math.min(count, violations.size()), violations.size())
-                .clear();
-    }
-
     /** Whether no further violation would be kept, so that the walk can end. */
     public boolean isFull() {
         return count >= Checked.MAX_VIOLATIONS;
