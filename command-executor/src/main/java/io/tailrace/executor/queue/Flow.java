@@ -1,5 +1,7 @@
 package io.tailrace.executor.queue;
 
+import io.tailrace.broker.offsets.FlowProgress;
+import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -7,4 +9,11 @@ import org.jspecify.annotations.Nullable;
  *
  * @param tenant null for the rows without a tenant
  */
-public record Flow(String name, @Nullable String tenant) {}
+public record Flow(String name, @Nullable String tenant) {
+
+    /** Visits the buckets of {@link FlowProgress} that a row of this flow holds back. */
+    void forEachBucket(IntConsumer action) {
+        action.accept(FlowProgress.nameBucket(name));
+        action.accept(FlowProgress.flowBucket(name, tenant));
+    }
+}

@@ -2,15 +2,10 @@ package io.tailrace.executor.queue;
 
 import io.tailrace.broker.offsets.FlowProgress;
 import io.tailrace.broker.offsets.OffsetMetadata;
-import java.util.BitSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.OptionalLong;
-import java.util.TreeMap;
-import java.util.TreeSet;
-import java.util.function.IntConsumer;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 
@@ -34,24 +29,10 @@ import java.util.stream.Stream;
  * <tr><td>after the offset, or metadata that omits the record, was committed</td><td>skips the record</td></tr>
  * </table>
  *
- * <p>A slow key must not fill the heap budget, so it may queue only {@link #MAX_ROWS_PER_KEY} rows and a share of the bytes. Its
- * further rows are deferred: they stay in the topic while reading continues. When the key has room, the consumer seeks
- * back to the first deferred row; a second consumer would add a second position to track. Until then all newer rows of
- * the key are deferred too, which keeps their order. A new owner starts with such a reread for the keys listed in the
- * offset metadata.
+ * <p>An unsettled record is in one of three places: {@link QueuedRows}, {@link DeferredRows} if its key had no room, or
+ * {@link InheritedProgress} until a new owner has reread it.
  */
 public final class OffsetTracker {
-
-    static final int MAX_ROWS_PER_KEY = 200;
-
-    /** Deferred rows are reread when their key's queue has shrunk to this size. */
-    static final int KEY_REFILL_THRESHOLD = 100;
-
-    /** A reread also serves the keys with at most this many rows, so that keys of the same speed share their rereads. */
-    private static final int KEY_JOIN_THRESHOLD = 150;
-
-    /** A key may use the partition's byte budget divided by this. */
-    private static final int KEY_BUDGET_DIVISOR = 5;
 
     /** Fewer keys fit into the offset metadata, unless the broker limits that severely. */
     private static final int MIN_KEYS_FOR_FLOWS = 100;
@@ -59,27 +40,9 @@ public final class OffsetTracker {
     /** The progress by flow takes a pass over all queued rows, so several commits carry the same. */
     private static final int COMMITS_PER_FLOW_PASS = 5;
 
-    private final TreeMap<Long, QueuedRow> unsettled = new TreeMap<>();
-    private final Map<Object, KeyUsage> queued = new HashMap<>();
-    private final LongSupplier maxBytes;
-    private long bytes;
-    private final Map<Object, DeferredRows> deferredByKey = new HashMap<>();
-
-    /**
-     * Each key's first unfinished offset, from the previous owner's metadata. The key is unknown until that record is
-     * read.
-     */
-    private final TreeSet<Long> inheritedOffsets;
-
-    /** The previous owner's {@link OffsetMetadata#readUpTo}. This owner sees every record from here on. */
-    private final long inheritedEnd;
-
-    private final FlowProgress inheritedFlows;
-    private FlowProgress flows;
-    private int commitsUntilFlowPass;
-
-    /** The {@link FlowProgress} buckets in which rows may be deferred. */
-    private final BitSet deferredBuckets = new BitSet();
+    private final QueuedRows queued;
+    private final DeferredRows deferred;
+    private final InheritedProgress inherited;
 
     /** All records below this offset have been read, and are settled unless tracked above. */
     private long end;
@@ -87,48 +50,8 @@ public final class OffsetTracker {
     /** The consumer's position. */
     private long next;
 
-    private boolean rereading;
-
-    private record QueuedRow(Object key, Flow flow, long bytes) {}
-
-    private record KeyUsage(int rows, long bytes) {
-
-        private static final KeyUsage EMPTY = new KeyUsage(0, 0);
-
-        KeyUsage plus(int moreRows, long moreBytes) {
-            return new KeyUsage(rows + moreRows, bytes + moreBytes);
-        }
-    }
-
-    /** The rows of one key that were left in the topic for a later reread. */
-    private static final class DeferredRows {
-        /**
-         * The key's rows before this offset are queued or settled. The offset metadata lists it to identify the key to
-         * the next owner.
-         */
-        private long row;
-
-        /** The lowest offset to queue: {@link #row}, or the next offset once that row is queued. */
-        private long from;
-
-        /** Set when a row did not fit in this pass, so the key's later rows must be deferred too. */
-        private boolean overflowed;
-
-        /** No row of the key is deferred after this offset, so a reread can end here. */
-        private long last;
-
-        private DeferredRows(long row, long last, boolean overflowed) {
-            this.last = last;
-            this.row = row;
-            this.from = row;
-            this.overflowed = overflowed;
-        }
-
-        private void markQueued(long offset) {
-            row = offset;
-            from = offset + 1;
-        }
-    }
+    private FlowProgress flows;
+    private int commitsUntilFlowPass;
 
     /**
      * Resumes from a committed offset and its metadata.
@@ -136,14 +59,12 @@ public final class OffsetTracker {
      * @param maxBytes the partition's current share of the heap budget
      */
     public OffsetTracker(OffsetMetadata committed, LongSupplier maxBytes) {
-        this.maxBytes = maxBytes;
+        this.inherited = new InheritedProgress(committed);
         this.next = committed.offset();
-        this.end = Math.max(committed.offset(), committed.readUpTo());
-        this.inheritedOffsets = new TreeSet<>(committed.unfinished());
-        this.inheritedEnd = end;
-        this.inheritedFlows = committed.beyond();
-        this.flows = inheritedFlows;
-        this.rereading = end > committed.offset();
+        this.end = inherited.end();
+        this.queued = new QueuedRows(maxBytes);
+        this.deferred = new DeferredRows(end > next);
+        this.flows = committed.beyond();
     }
 
     /**
@@ -154,39 +75,26 @@ public final class OffsetTracker {
      * @return true to queue the row now; false if it is deferred, already queued or settled
      */
     public synchronized boolean offer(long offset, Object key, Flow flow, long size) {
-        if (offset >= inheritedEnd && inheritedFlows.isFinished(offset, flow.name(), flow.tenant())) {
+        if (inherited.isFinished(offset, flow)) {
             skip(offset);
             return false;
         }
         distrustInheritedBelow(offset);
         boolean firstRead = advance(offset);
-        boolean inherited = inheritedOffsets.remove(offset);
-        DeferredRows deferred = deferredByKey.get(key);
-        if (deferred == null && inherited) {
-            deferred = new DeferredRows(offset, end - 1, false);
-            deferredByKey.put(key, deferred);
+        if (inherited.take(offset)) {
+            deferred.inherit(key, offset, end - 1);
         }
-        boolean expected = deferred == null ? firstRead : rereading && !deferred.overflowed && offset >= deferred.from;
-        if (!expected) {
-            if (deferred != null && firstRead) {
-                deferred.last = Math.max(deferred.last, offset);
-                forEachBucket(flow, deferredBuckets::set);
+        if (!deferred.isNext(offset, key, firstRead)) {
+            if (firstRead) {
+                deferred.deferBehind(offset, key, flow);
             }
             return false;
         }
-        KeyUsage usage = queued.getOrDefault(key, KeyUsage.EMPTY);
-        if (usage.rows() >= MAX_ROWS_PER_KEY || usage.bytes() >= maxBytes.getAsLong() / KEY_BUDGET_DIVISOR) {
-            long last = deferred == null ? offset : Math.max(deferred.last, offset);
-            deferredByKey.put(key, new DeferredRows(offset, last, true));
-            forEachBucket(flow, deferredBuckets::set);
+        if (!queued.tryAdd(offset, key, flow, size)) {
+            deferred.deferFrom(offset, key, flow);
             return false;
         }
-        if (deferred != null) {
-            deferred.markQueued(offset);
-        }
-        unsettled.put(offset, new QueuedRow(key, flow, size));
-        queued.put(key, usage.plus(1, size));
-        bytes += size;
+        deferred.onQueued(offset, key);
         return true;
     }
 
@@ -197,11 +105,7 @@ public final class OffsetTracker {
 
     /** Corrects the size of a row that {@link #offer} has just accepted, and its flow to an equal one. */
     public synchronized void replace(QueuedRecord resized) {
-        QueuedRow row = new QueuedRow(resized.queueKey(), resized.flow(), resized.heapBytes());
-        long change = row.bytes()
-                - Objects.requireNonNull(unsettled.put(resized.offset(), row)).bytes();
-        queued.computeIfPresent(row.key(), (key, usage) -> usage.plus(0, change));
-        bytes += change;
+        queued.replace(resized);
     }
 
     /** Registers a record that needs no processing. Returns false if it was read before. */
@@ -220,15 +124,8 @@ public final class OffsetTracker {
         end = Math.max(end, next);
     }
 
-    /**
-     * A listed record that compaction has removed, or that this executor does not accept, cannot name its key. Any later
-     * row may belong to that key, so all of them count as unread.
-     */
     private void distrustInheritedBelow(long position) {
-        if (!inheritedOffsets.isEmpty() && inheritedOffsets.first() < position) {
-            end = inheritedOffsets.first();
-            inheritedOffsets.clear();
-        }
+        end = inherited.dropIfMissedBelow(position).orElse(end);
     }
 
     private boolean advance(long offset) {
@@ -244,11 +141,7 @@ public final class OffsetTracker {
 
     /** Allows the committed offset to advance past a record. Idempotent. */
     synchronized void settle(long offset) {
-        QueuedRow row = unsettled.remove(offset);
-        if (row != null) {
-            bytes -= row.bytes();
-            queued.computeIfPresent(row.key(), (key, usage) -> usage.rows() == 1 ? null : usage.plus(-1, -row.bytes()));
-        }
+        queued.remove(offset);
     }
 
     /**
@@ -256,108 +149,57 @@ public final class OffsetTracker {
      * polled records.
      */
     public synchronized OptionalLong nextSeek() {
-        if (rereading) {
+        if (deferred.isRereading()) {
             boolean caughtUp = next >= end;
-            if (!caughtUp
-                    && !(inheritedOffsets.isEmpty()
-                            && deferredByKey.values().stream().allMatch(key -> key.overflowed || key.last < next))) {
+            if (!caughtUp && (inherited.hasListed() || !deferred.isExhaustedAt(next))) {
                 return OptionalLong.empty();
             }
-            rereading = false;
-            deferredByKey.values().removeIf(key -> !key.overflowed);
-            if (deferredByKey.isEmpty()) {
-                deferredBuckets.clear();
-            }
+            deferred.endReread();
             if (!caughtUp) {
                 next = end;
                 return OptionalLong.of(end);
             }
         }
-        if (deferredByKey.keySet().stream().noneMatch(key -> hasShrunkTo(key, KEY_REFILL_THRESHOLD))) {
-            return OptionalLong.empty();
-        }
-        // Only keys with room: a full key may be far behind, and rereading from there would delay all keys needlessly.
-        List<DeferredRows> ready = deferredByKey.entrySet().stream()
-                .filter(key -> hasShrunkTo(key.getKey(), KEY_JOIN_THRESHOLD))
-                .map(Map.Entry::getValue)
-                .toList();
-        rereading = true;
-        ready.forEach(key -> key.overflowed = false);
-        next = ready.stream().mapToLong(key -> key.from).min().orElseThrow();
-        return OptionalLong.of(next);
-    }
-
-    /** Whether a key has at most this many rows, and at most the same fraction of its bytes. */
-    private boolean hasShrunkTo(Object key, int rows) {
-        KeyUsage usage = queued.getOrDefault(key, KeyUsage.EMPTY);
-        double maxKeyBytes = (double) maxBytes.getAsLong() / KEY_BUDGET_DIVISOR;
-        return usage.rows() <= rows && (double) usage.bytes() <= maxKeyBytes * rows / MAX_ROWS_PER_KEY;
+        OptionalLong start = deferred.startReread(queued);
+        next = start.orElse(next);
+        return start;
     }
 
     /** Returns the offset and metadata to commit. The offset never decreases. */
     public synchronized OffsetMetadata commitMetadata() {
-        Map<Object, Long> firstByKey = new HashMap<>();
-        long listedUpTo = end;
-        for (Map.Entry<Long, QueuedRow> row : unsettled.entrySet()) {
-            if (firstByKey.size() == queued.size()) {
-                break;
-            }
-            if (firstByKey.size() == OffsetMetadata.MAX_LISTED) {
-                listedUpTo = row.getKey();
-                break;
-            }
-            firstByKey.putIfAbsent(row.getValue().key(), row.getKey());
-        }
-        deferredByKey.forEach((key, deferred) -> firstByKey.merge(key, deferred.row, Math::min));
-        long readUpTo = listedUpTo;
-        List<Long> firstOffsets = Stream.concat(firstByKey.values().stream(), inheritedOffsets.stream())
-                .filter(offset -> offset < readUpTo)
+        QueuedRows.Heads heads = queued.heads(end);
+        Map<Object, Long> firstByKey = heads.byKey();
+        deferred.forEachKey((key, offset) -> firstByKey.merge(key, offset, Math::min));
+        List<Long> firstOffsets = Stream.concat(firstByKey.values().stream(), inherited.listed())
+                .filter(offset -> offset < heads.upTo())
                 .sorted()
                 .toList();
-        return new OffsetMetadata(true, commitOffset(), readUpTo, firstOffsets, flowProgress());
+        return new OffsetMetadata(true, commitOffset(), heads.upTo(), firstOffsets, flowProgress());
     }
 
     private FlowProgress flowProgress() {
-        boolean isNeeded = queued.size() >= MIN_KEYS_FOR_FLOWS && end > inheritedEnd && end >= inheritedFlows.end();
+        boolean isNeeded = queued.keyCount() >= MIN_KEYS_FOR_FLOWS && inherited.isOvertakenAt(end);
         if (isNeeded && --commitsUntilFlowPass < 0) {
             commitsUntilFlowPass = COMMITS_PER_FLOW_PASS;
             Map<Integer, Long> first = new HashMap<>();
-            unsettled.forEach((offset, row) -> forEachBucket(row.flow(), bucket -> first.putIfAbsent(bucket, offset)));
-            deferredByKey.values().stream()
-                    .mapToLong(deferred -> deferred.row)
-                    .min()
-                    .ifPresent(offset ->
-                            deferredBuckets.stream().forEach(bucket -> first.merge(bucket, offset, Math::min)));
-            flows = new FlowProgress(inheritedEnd, end, first);
+            queued.forEach((offset, flow) -> flow.forEachBucket(bucket -> first.putIfAbsent(bucket, offset)));
+            long firstDeferred = deferred.firstOffset();
+            deferred.buckets().forEach(bucket -> first.merge(bucket, firstDeferred, Math::min));
+            flows = new FlowProgress(inherited.end(), end, first);
         }
         return flows;
     }
 
-    private static void forEachBucket(Flow flow, IntConsumer action) {
-        action.accept(FlowProgress.nameBucket(flow.name()));
-        action.accept(FlowProgress.flowBucket(flow.name(), flow.tenant()));
-    }
-
     /** Returns the offset of the first unsettled record, or the next unread offset if all are settled. */
     synchronized long commitOffset() {
-        long first = end;
-        if (!unsettled.isEmpty()) {
-            first = Math.min(first, unsettled.firstKey());
-        }
-        if (!inheritedOffsets.isEmpty()) {
-            first = Math.min(first, inheritedOffsets.first());
-        }
-        for (DeferredRows deferred : deferredByKey.values()) {
-            first = Math.min(first, deferred.row);
-        }
-        return first;
+        return Math.min(Math.min(end, queued.firstOffset()), Math.min(deferred.firstOffset(), inherited.firstOffset()));
     }
 
     synchronized long queuedBytes() {
-        return bytes;
+        return queued.bytes();
     }
 
     public synchronized int unsettledCount() {
-        return unsettled.size();
+        return queued.size();
     }
 }

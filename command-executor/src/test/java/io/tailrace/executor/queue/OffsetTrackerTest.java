@@ -47,22 +47,22 @@ class OffsetTrackerTest {
         for (int offset = 0; offset < 1000; offset++) {
             boolean slow = offset % 2 == 0;
             assertThat(tracker.offer(offset, slow ? "slow" : (Object) offset, FLOW, 1))
-                    .isEqualTo(!slow || offset < 2 * OffsetTracker.MAX_ROWS_PER_KEY);
+                    .isEqualTo(!slow || offset < 2 * QueuedRows.MAX_ROWS_PER_KEY);
             if (!slow) {
                 tracker.settle(offset);
             }
             assertThat(tracker.nextSeek()).isEmpty();
         }
-        assertThat(tracker.unsettledCount()).isEqualTo(OffsetTracker.MAX_ROWS_PER_KEY);
+        assertThat(tracker.unsettledCount()).isEqualTo(QueuedRows.MAX_ROWS_PER_KEY);
         // The slow key needs only one entry in the offset metadata.
         assertThat(tracker.commitMetadata()).isEqualTo(new OffsetMetadata(true, 0, 1000, List.of(0L)));
         for (int offset = 0;
-                offset < 2 * (OffsetTracker.MAX_ROWS_PER_KEY - OffsetTracker.KEY_REFILL_THRESHOLD);
+                offset < 2 * (QueuedRows.MAX_ROWS_PER_KEY - DeferredRows.KEY_REFILL_THRESHOLD);
                 offset += 2) {
             assertThat(tracker.nextSeek()).isEmpty();
             tracker.settle(offset);
         }
-        long from = 2 * OffsetTracker.MAX_ROWS_PER_KEY;
+        long from = 2 * QueuedRows.MAX_ROWS_PER_KEY;
         assertThat(tracker.nextSeek()).hasValue(from);
         assertThat(tracker.offer(from, "slow", FLOW, 1)).isTrue();
         assertThat(tracker.offer(from + 1, from + 1, FLOW, 1)).isFalse();
@@ -114,7 +114,7 @@ class OffsetTrackerTest {
     @Test
     void rereadEndsAtLastDeferredRow() {
         OffsetTracker tracker = from(0);
-        int last = OffsetTracker.MAX_ROWS_PER_KEY;
+        int last = QueuedRows.MAX_ROWS_PER_KEY;
         for (int offset = 0; offset < 1000; offset++) {
             tracker.offer(offset, offset <= last ? "hot" : (Object) offset, FLOW, 1);
         }
@@ -136,8 +136,7 @@ class OffsetTrackerTest {
         long next = 0;
         long reads = 0;
         long end = (long) slow + others + hot;
-        while (tracker.commitOffset() < end
-                && (next < end || tracker.unsettledCount() > OffsetTracker.MAX_ROWS_PER_KEY)) {
+        while (tracker.commitOffset() < end && (next < end || tracker.unsettledCount() > QueuedRows.MAX_ROWS_PER_KEY)) {
             for (int i = 0; i < 100 && next < end; i++, next++, reads++) {
                 Object key = next < slow ? "slow" : next < slow + others ? (Object) next : "hot";
                 if (tracker.offer(next, key, FLOW, 1) && !key.equals("slow")) {
@@ -152,9 +151,7 @@ class OffsetTrackerTest {
             next = seek.isPresent() ? seek.getAsLong() : next;
         }
         assertThat(queued).isEmpty();
-        assertThat(tracker.unsettledCount())
-                .as("queued rows of the slow key")
-                .isEqualTo(OffsetTracker.MAX_ROWS_PER_KEY);
+        assertThat(tracker.unsettledCount()).as("queued rows of the slow key").isEqualTo(QueuedRows.MAX_ROWS_PER_KEY);
         assertThat(reads).isLessThan(2L * (slow + others + hot));
     }
 

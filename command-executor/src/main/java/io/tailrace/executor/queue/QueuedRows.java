@@ -1,0 +1,118 @@
+package io.tailrace.executor.queue;
+
+import io.tailrace.broker.offsets.OffsetMetadata;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.function.BiConsumer;
+import java.util.function.LongSupplier;
+
+/**
+ * The rows of one partition that are queued and not yet settled, and the room that each key has left. A slow key must not
+ * fill the heap budget, so it may queue only {@link #MAX_ROWS_PER_KEY} rows and a share of the bytes. Guarded by its
+ * {@link OffsetTracker}.
+ */
+final class QueuedRows {
+
+    static final int MAX_ROWS_PER_KEY = 200;
+
+    /** A key may use the partition's byte budget divided by this. */
+    private static final int KEY_BUDGET_DIVISOR = 5;
+
+    private final TreeMap<Long, Row> byOffset = new TreeMap<>();
+    private final Map<Object, KeyUsage> usageByKey = new HashMap<>();
+    private final LongSupplier maxBytes;
+    private long bytes;
+
+    private record Row(Object key, Flow flow, long bytes) {}
+
+    private record KeyUsage(int rows, long bytes) {
+
+        private static final KeyUsage EMPTY = new KeyUsage(0, 0);
+
+        KeyUsage plus(int moreRows, long moreBytes) {
+            return new KeyUsage(rows + moreRows, bytes + moreBytes);
+        }
+    }
+
+    /** The offset of each key's first row, for the keys that have a row below {@code upTo}. */
+    record Heads(Map<Object, Long> byKey, long upTo) {}
+
+    QueuedRows(LongSupplier maxBytes) {
+        this.maxBytes = maxBytes;
+    }
+
+    /** Returns false, and adds nothing, if the key has no room. */
+    boolean tryAdd(long offset, Object key, Flow flow, long size) {
+        KeyUsage usage = usageByKey.getOrDefault(key, KeyUsage.EMPTY);
+        if (usage.rows() >= MAX_ROWS_PER_KEY || usage.bytes() >= maxBytes.getAsLong() / KEY_BUDGET_DIVISOR) {
+            return false;
+        }
+        byOffset.put(offset, new Row(key, flow, size));
+        usageByKey.put(key, usage.plus(1, size));
+        bytes += size;
+        return true;
+    }
+
+    void replace(QueuedRecord resized) {
+        Row row = new Row(resized.queueKey(), resized.flow(), resized.heapBytes());
+        long change = row.bytes()
+                - Objects.requireNonNull(byOffset.put(resized.offset(), row)).bytes();
+        usageByKey.computeIfPresent(row.key(), (key, usage) -> usage.plus(0, change));
+        bytes += change;
+    }
+
+    void remove(long offset) {
+        Row row = byOffset.remove(offset);
+        if (row != null) {
+            bytes -= row.bytes();
+            usageByKey.computeIfPresent(
+                    row.key(), (key, usage) -> usage.rows() == 1 ? null : usage.plus(-1, -row.bytes()));
+        }
+    }
+
+    /** Whether a key has at most this many rows, and at most the same fraction of its bytes. */
+    boolean hasShrunkTo(Object key, int rows) {
+        KeyUsage usage = usageByKey.getOrDefault(key, KeyUsage.EMPTY);
+        double maxKeyBytes = (double) maxBytes.getAsLong() / KEY_BUDGET_DIVISOR;
+        return usage.rows() <= rows && (double) usage.bytes() <= maxKeyBytes * rows / MAX_ROWS_PER_KEY;
+    }
+
+    /** Lists the keys up to {@code end}, or up to the offset at which the offset metadata is full. */
+    Heads heads(long end) {
+        Map<Object, Long> byKey = new HashMap<>();
+        for (Map.Entry<Long, Row> row : byOffset.entrySet()) {
+            if (byKey.size() == usageByKey.size()) {
+                break;
+            }
+            if (byKey.size() == OffsetMetadata.MAX_LISTED) {
+                return new Heads(byKey, row.getKey());
+            }
+            byKey.putIfAbsent(row.getValue().key(), row.getKey());
+        }
+        return new Heads(byKey, end);
+    }
+
+    /** Visits the rows in the order of their offsets. */
+    void forEach(BiConsumer<Long, Flow> action) {
+        byOffset.forEach((offset, row) -> action.accept(offset, row.flow()));
+    }
+
+    /** {@link Long#MAX_VALUE} if no row is queued. */
+    long firstOffset() {
+        return byOffset.isEmpty() ? Long.MAX_VALUE : byOffset.firstKey();
+    }
+
+    int size() {
+        return byOffset.size();
+    }
+
+    int keyCount() {
+        return usageByKey.size();
+    }
+
+    long bytes() {
+        return bytes;
+    }
+}
