@@ -26,7 +26,7 @@ import java.util.function.Function;
 final class StallRule {
 
     private final TailraceConfig config;
-    private final Readings readings;
+    private final StallReadings readings;
     private final Function<SourceConfig, Reading<Holds>> holdsOf;
     private final List<PartWait> waits;
 
@@ -59,7 +59,7 @@ final class StallRule {
 
     StallRule(
             TailraceConfig config,
-            Readings readings,
+            StallReadings readings,
             Function<SourceConfig, Reading<Holds>> holdsOf,
             List<PartWait> waits) {
         this.config = config;

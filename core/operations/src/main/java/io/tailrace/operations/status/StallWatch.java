@@ -142,7 +142,7 @@ public final class StallWatch implements Part {
     private void look() {
         Reading<KafkaProgress> progress = readProgress();
         try (WatchReadings readings = new WatchReadings(config, progress, lastProgress)) {
-            StatusVerdict verdict = StatusVerdict.of(config, readings, ownWait(), clock.instant());
+            StatusVerdict verdict = StatusVerdict.ofStalls(config, readings, ownWait(), clock.instant());
             if (!loop.isStopped()) {
                 log.update(verdict.stalls(), unread(verdict));
             }

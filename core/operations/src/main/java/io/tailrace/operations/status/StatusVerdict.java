@@ -43,18 +43,31 @@ public record StatusVerdict(Concern headline, List<Concern> others, FlowReport f
             Kind.NONE, "All is well", "No part is down or more than a minute behind, and no row needs an operator.");
 
     public static StatusVerdict of(TailraceConfig config, Readings readings, Instant now) {
-        return of(config, readings, List.of(), now);
+        Inquiry inquiry = new Inquiry(config, readings, List.of());
+        FlowReport flow = inquiry.checkParts();
+        List<InboundTopic> inbound = inquiry.checkInbound(readings);
+        inquiry.checkRows(readings, flow, now);
+        inquiry.checkLosses(readings);
+        inquiry.checkWaits(now);
+        return of(inquiry.conclude(), flow, inbound);
     }
 
-    /** @param knownWaits those that the caller knows without the history */
-    static StatusVerdict of(TailraceConfig config, Readings readings, List<PartWait> knownWaits, Instant now) {
+    /**
+     * Checks only what {@link #stalls} depends on.
+     *
+     * @param knownWaits those that the caller knows without the history
+     */
+    static StatusVerdict ofStalls(
+            TailraceConfig config, StallReadings readings, List<PartWait> knownWaits, Instant now) {
         Inquiry inquiry = new Inquiry(config, readings, knownWaits);
         FlowReport flow = inquiry.checkParts();
-        List<InboundTopic> inbound = inquiry.checkInbound();
-        inquiry.checkRows(flow, now);
-        inquiry.checkLosses();
+        config.sources().forEach(inquiry::checkPausesAndSchedules);
         inquiry.checkWaits(now);
-        List<Concern> all = ranked(inquiry.conclude());
+        return of(inquiry.conclude(), flow, List.of());
+    }
+
+    private static StatusVerdict of(List<Concern> concerns, FlowReport flow, List<InboundTopic> inbound) {
+        List<Concern> all = ranked(concerns);
         return all.isEmpty()
                 ? new StatusVerdict(ALL_IS_WELL, all, flow, inbound)
                 : new StatusVerdict(all.get(0), all.subList(1, all.size()), flow, inbound);
@@ -131,7 +144,7 @@ public record StatusVerdict(Concern headline, List<Concern> others, FlowReport f
         private static final String KAFKA = "Kafka";
 
         private final TailraceConfig config;
-        private final Readings readings;
+        private final StallReadings readings;
         private final List<Concern> concerns = new ArrayList<>();
         private final Set<String> unreadableServers = new HashSet<>();
         private final Set<String> errors = new LinkedHashSet<>();
@@ -142,7 +155,7 @@ public record StatusVerdict(Concern headline, List<Concern> others, FlowReport f
 
         private boolean hasProgress;
 
-        Inquiry(TailraceConfig config, Readings readings, List<PartWait> knownWaits) {
+        Inquiry(TailraceConfig config, StallReadings readings, List<PartWait> knownWaits) {
             this.waits = new ArrayList<>(knownWaits);
             this.config = config;
             this.readings = readings;
@@ -175,12 +188,12 @@ public record StatusVerdict(Concern headline, List<Concern> others, FlowReport f
             return flow;
         }
 
-        List<InboundTopic> checkInbound() {
+        List<InboundTopic> checkInbound(Readings all) {
             List<InboundTopic> topics = new ArrayList<>();
             for (SourceConfig source : config.sources()) {
                 // The read needs both servers.
                 if (!InboundConfig.of(config.of(source)).isEmpty() && !unreadableServers.contains(database(source))) {
-                    take(KAFKA, "The received topics", readings.inbound(source)).ifPresent(topics::addAll);
+                    take(KAFKA, "The received topics", all.inbound(source)).ifPresent(topics::addAll);
                 }
             }
             topics.forEach(topic ->
@@ -189,52 +202,56 @@ public record StatusVerdict(Concern headline, List<Concern> others, FlowReport f
             return List.copyOf(topics);
         }
 
-        void checkRows(FlowReport flow, Instant now) {
+        void checkRows(Readings all, FlowReport flow, Instant now) {
             List<WaitingKey.Listing> keys = new ArrayList<>();
-            take(KAFKA, "The router's waiting events", readings.eventKeys()).ifPresent(keys::add);
+            take(KAFKA, "The router's waiting events", all.eventKeys()).ifPresent(keys::add);
             for (String channel : config.channels()) {
-                take(KAFKA, "The dead letters of " + channel, readings.deadLetters(channel))
+                take(KAFKA, "The dead letters of " + channel, all.deadLetters(channel))
                         .ifPresent(groups -> concerns.addAll(RowConcerns.ofDeadLetters(channel, groups)));
             }
             for (SourceConfig source : config.sources()) {
-                take(database(source), "The waiting keys", readings.tableKeys(source))
+                take(database(source), "The waiting keys", all.tableKeys(source))
                         .ifPresent(keys::add);
-                checkTables(source, flow);
+                checkPausesAndSchedules(source);
+                checkTables(all, source, flow);
             }
-            WaitingKey.Listing all = WaitingKey.Listing.merge(keys);
-            concerns.addAll(RowConcerns.ofKeys(all, config, now));
-            leftOut.addAll(all.gaps());
+            WaitingKey.Listing merged = WaitingKey.Listing.merge(keys);
+            concerns.addAll(RowConcerns.ofKeys(merged, config, now));
+            leftOut.addAll(merged.gaps());
         }
 
-        private void checkTables(SourceConfig source, FlowReport flow) {
+        void checkPausesAndSchedules(SourceConfig source) {
             String suffix = FlowReport.suffix(config, source);
             take(database(source), "The pauses", readings.pauses(source))
                     .ifPresent(pauses -> concerns.addAll(RowConcerns.ofPauses(pauses, suffix)));
             take(database(source), "The schedules", readings.stalledSchedules(source))
                     .orElse(List.of())
                     .forEach(schedule -> concerns.add(ScheduleConcerns.ofStalled(source, schedule, suffix)));
-            take(database(source), "The moved tables", readings.movedTables(source))
+        }
+
+        private void checkTables(Readings all, SourceConfig source, FlowReport flow) {
+            String suffix = FlowReport.suffix(config, source);
+            take(database(source), "The moved tables", all.movedTables(source))
                     .orElse(List.of())
                     .forEach(problem -> concerns.add(
                             Concern.of(Kind.MOVED_TABLE, "A moved table" + suffix + " needs an operator", problem)));
             if (!unreadableServers.contains(KAFKA)) {
-                take(database(source), "The subscriptions' starts", readings.abandonedSubscriptions(source))
+                take(database(source), "The subscriptions' starts", all.abandonedSubscriptions(source))
                         .orElse(List.of())
                         .forEach(name -> concerns.add(Concern.of(
                                 Kind.SUBSCRIPTION_ABANDONED,
                                 "Subscription " + name + suffix + " is neither configured nor running",
                                 "No executor handles its events." + FlowReport.ifGone(name))));
             }
-            take(database(source), "The pending commands", readings.commands(source))
-                    .ifPresent(scan -> {
-                        concerns.addAll(RowConcerns.ofLateCommands(
-                                source, scan.items(), () -> hasProgress ? holds(source) : Holds.NONE, flow, suffix));
-                        concerns.addAll(RowConcerns.ofFailingCommands(source, scan.items(), suffix));
-                        if (!scan.isComplete()) {
-                            leftOut.add("The command table%s is too large for a short scan, or has too many names."
-                                    .formatted(suffix));
-                        }
-                    });
+            take(database(source), "The pending commands", all.commands(source)).ifPresent(scan -> {
+                concerns.addAll(RowConcerns.ofLateCommands(
+                        source, scan.items(), () -> hasProgress ? holds(source) : Holds.NONE, flow, suffix));
+                concerns.addAll(RowConcerns.ofFailingCommands(source, scan.items(), suffix));
+                if (!scan.isComplete()) {
+                    leftOut.add("The command table%s is too large for a short scan, or has too many names."
+                            .formatted(suffix));
+                }
+            });
         }
 
         private Holds holds(SourceConfig source) {
@@ -245,13 +262,13 @@ public record StatusVerdict(Concern headline, List<Concern> others, FlowReport f
             return holds.computeIfAbsent(source.name(), any -> readings.holds(source));
         }
 
-        void checkLosses() {
-            take(KAFKA, "The topics' settings", readings.topicRisks())
+        void checkLosses(Readings all) {
+            take(KAFKA, "The topics' settings", all.topicRisks())
                     .orElse(List.of())
                     .forEach(risk -> concerns.add(
                             Concern.of(Kind.TOPIC_UNSAFE, "Kafka may remove records that are still needed", risk)));
             for (SourceConfig source : config.sources()) {
-                take(KAFKA, "The last verification", readings.verification(source))
+                take(KAFKA, "The last verification", all.verification(source))
                         .ifPresent(state -> checkVerification(state, FlowReport.suffix(config, source)));
             }
         }

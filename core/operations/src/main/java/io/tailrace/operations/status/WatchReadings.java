@@ -6,20 +6,15 @@ import io.tailrace.contract.name.Topics;
 import io.tailrace.operations.OperationFailedException;
 import io.tailrace.operations.OperatorDatabase;
 import io.tailrace.operations.command.PauseAdmin;
-import io.tailrace.operations.command.PendingCommands;
-import io.tailrace.operations.deadletter.DeadLetterCatalog;
 import io.tailrace.operations.history.History;
 import io.tailrace.operations.progress.KafkaProgress;
 import io.tailrace.operations.schedule.ScheduleAdmin;
 import io.tailrace.operations.schedule.ScheduleInfo;
 import io.tailrace.operations.status.StatusCollector.SlotState;
-import io.tailrace.operations.trace.WaitingKey;
-import io.tailrace.operations.verify.VerifyRecords;
 import io.tailrace.postgres.SessionPurpose;
 import io.tailrace.postgres.Sessions;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -28,14 +23,10 @@ import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * The readings of one look of a {@link StallWatch}, with one connection to each source. Those that no stall depends on
- * are empty, and they include all that scan a table or a topic. Not thread-safe.
- */
-final class WatchReadings implements Readings, AutoCloseable {
+/** The readings of one look of a {@link StallWatch}, with one connection to each source. Not thread-safe. */
+final class WatchReadings implements StallReadings, AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(WatchReadings.class);
-    private static final WaitingKey.Listing NO_KEYS = new WaitingKey.Listing(List.of(), List.of());
 
     private final TailraceConfig config;
     private final Reading<KafkaProgress> progress;
@@ -92,42 +83,6 @@ final class WatchReadings implements Readings, AutoCloseable {
     @Override
     public Reading<Optional<History>> history() {
         return Reading.of(Optional.empty());
-    }
-
-    @Override
-    public Reading<WaitingKey.Listing> eventKeys() {
-        return Reading.of(NO_KEYS);
-    }
-
-    @Override
-    public Reading<List<DeadLetterCatalog.Group>> deadLetters(String channel) {
-        return Reading.of(List.of());
-    }
-
-    @Override
-    public Reading<WaitingKey.Listing> tableKeys(SourceConfig source) {
-        return Reading.of(NO_KEYS);
-    }
-
-    @Override
-    public Reading<PendingCommands.Scan<PendingCommands.NameCounts>> commands(SourceConfig source) {
-        return Reading.of(new PendingCommands.Scan<>(List.of(), true, Duration.ZERO));
-    }
-
-    @Override
-    public Reading<List<String>> movedTables(SourceConfig source) {
-        return Reading.of(List.of());
-    }
-
-    @Override
-    public Reading<List<String>> topicRisks() {
-        return Reading.of(List.of());
-    }
-
-    @Override
-    public Reading<VerifyRecords.State> verification(SourceConfig source) {
-        return Reading.of(
-                new VerifyRecords.State(Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty()));
     }
 
     private <T> Reading<T> read(SourceConfig source, Function<OperatorDatabase, T> read) {

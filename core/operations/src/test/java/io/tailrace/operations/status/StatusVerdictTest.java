@@ -76,7 +76,7 @@ class StatusVerdictTest {
         shop.channels = List.of();
         var stuck = new StallRule.PartWait("router", RowWatch.STUCK + ": eventId=7", NOW);
 
-        StatusVerdict verdict = StatusVerdict.of(CONFIG, shop, List.of(stuck), NOW);
+        StatusVerdict verdict = StatusVerdict.ofStalls(CONFIG, shop, List.of(stuck), NOW);
 
         assertThat(verdict.headline().title().text()).isEqualTo("The router is stuck on one row");
         assertThat(verdict.headline().remedy()).contains("eventId=7");
@@ -356,8 +356,9 @@ class StatusVerdictTest {
         shop.standing = List.of(EXECUTORS);
         List<StallRule.PartWait> waits = List.of(new StallRule.PartWait("executor", "the login is refused", NOW));
 
-        assertThat(StatusVerdict.of(CONFIG, shop, waits, NOW).stalls()).isEmpty();
-        assertThat(StatusVerdict.of(CONFIG, shop, waits, NOW.plusSeconds(61)).stalls())
+        assertThat(StatusVerdict.ofStalls(CONFIG, shop, waits, NOW).stalls()).isEmpty();
+        assertThat(StatusVerdict.ofStalls(CONFIG, shop, waits, NOW.plusSeconds(61))
+                        .stalls())
                 .map(Concern::remedy)
                 .containsExactly("the login is refused");
     }
@@ -401,7 +402,11 @@ class StatusVerdictTest {
     }
 
     private StatusVerdict verdict() {
-        return StatusVerdict.of(CONFIG, shop, NOW);
+        StatusVerdict verdict = StatusVerdict.of(CONFIG, shop, NOW);
+        assertThat(StatusVerdict.ofStalls(CONFIG, shop, List.of(), NOW).stalls())
+                .as("the stalls that an executor's watch finds")
+                .isEqualTo(verdict.stalls());
+        return verdict;
     }
 
     private Stream<String> titles() {
