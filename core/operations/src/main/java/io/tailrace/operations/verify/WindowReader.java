@@ -21,9 +21,7 @@ import java.util.function.ToLongBiFunction;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.Config;
 import org.apache.kafka.clients.admin.ConfigEntry;
-import org.apache.kafka.clients.admin.ListOffsetsOptions;
 import org.apache.kafka.clients.admin.OffsetSpec;
-import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
@@ -38,6 +36,9 @@ import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 /**
  * Reads the committed records of a topic from a point in time to its present end, and says from when on the topic is
  * known to be complete. It joins no group and commits nothing. Not thread-safe.
+ *
+ * <p>It polls by itself, because recovery and {@code reconcile} read with {@code TopicScanner}, and a verification must
+ * not repeat their mistakes.
  */
 final class WindowReader implements AutoCloseable {
 
@@ -170,10 +171,7 @@ final class WindowReader implements AutoCloseable {
         Deadline deadline = Deadline.after(MIN_PATIENCE);
         try {
             for (String topic : topics) {
-                List<TopicPartition> partitions = AdminCalls.describeExisting(admin, List.of(topic)).values().stream()
-                        .flatMap(found -> found.partitions().stream())
-                        .map(each -> new TopicPartition(topic, each.partition()))
-                        .toList();
+                List<TopicPartition> partitions = partitionsIfAny(topic);
                 Map<TopicPartition, Long> ends = AdminCalls.listOffsets(admin, partitions, OffsetSpec.latest());
                 while (distance(stableOffsets(partitions), ends) > 0) {
                     if (deadline.isExpired()) {
@@ -190,27 +188,25 @@ final class WindowReader implements AutoCloseable {
     }
 
     private Map<TopicPartition, Long> stableOffsets(List<TopicPartition> partitions) {
-        Map<TopicPartition, OffsetSpec> request = new HashMap<>();
-        partitions.forEach(partition -> request.put(partition, OffsetSpec.latest()));
-        Map<TopicPartition, Long> offsets = new HashMap<>();
-        AdminCalls.await(admin.listOffsets(request, new ListOffsetsOptions(IsolationLevel.READ_COMMITTED))
-                        .all())
-                .forEach((partition, found) -> offsets.put(partition, found.offset()));
-        return offsets;
+        return AdminCalls.listOffsets(admin, partitions, OffsetSpec.latest(), IsolationLevel.READ_COMMITTED);
+    }
+
+    /** Empty if the topic is missing. */
+    private List<TopicPartition> partitionsIfAny(String topic) {
+        return AdminCalls.describeExisting(admin, List.of(topic)).values().stream()
+                .flatMap(found -> found.partitions().stream())
+                .map(each -> new TopicPartition(topic, each.partition()))
+                .toList();
     }
 
     /** Reads up to the pinned ends or else the high watermarks, and so waits for the transactions that are open now. */
     Coverage read(Range range, Consumer<ConsumerRecord<byte[], byte[]>> reader) {
         String topic = range.topic();
         try {
-            TopicDescription description =
-                    AdminCalls.describeExisting(admin, List.of(topic)).get(topic);
-            if (description == null) {
+            List<TopicPartition> partitions = partitionsIfAny(topic);
+            if (partitions.isEmpty()) {
                 return Coverage.NO_TOPIC;
             }
-            List<TopicPartition> partitions = description.partitions().stream()
-                    .map(each -> new TopicPartition(topic, each.partition()))
-                    .toList();
             Map<TopicPartition, Long> ends = AdminCalls.listOffsets(admin, partitions, OffsetSpec.latest());
             Map<TopicPartition, Long> starts = starts(ends, range.from());
             starts.replaceAll(
@@ -266,8 +262,8 @@ final class WindowReader implements AutoCloseable {
         long total = distance(next, ends);
         consumer.assign(Set.copyOf(next.keySet()));
         next.forEach(consumer::seek);
-        long deadline = System.nanoTime() + patience.toNanos();
-        while (!next.isEmpty() && System.nanoTime() - deadline < 0) {
+        Deadline deadline = Deadline.after(patience);
+        while (!next.isEmpty() && !deadline.isExpired()) {
             long left = distance(next, ends);
             progress.tick(() -> "%s: %,d of %,d offsets".formatted(range.topic(), total - left, total));
             ConsumerRecords<byte[], byte[]> records = consumer.poll(POLL_TIMEOUT);
@@ -294,7 +290,7 @@ final class WindowReader implements AutoCloseable {
             }
             progress.afterRows(records.count());
             if (distance(next, ends) < left) {
-                deadline = System.nanoTime() + patience.toNanos();
+                deadline = Deadline.after(patience);
             }
         }
         consumer.assign(List.of());
