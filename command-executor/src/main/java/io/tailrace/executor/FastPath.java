@@ -278,9 +278,9 @@ public final class FastPath implements AutoCloseable {
         }
         return switch (result.claim().verdict()) {
             case RUN ->
-                result.decision() == null
-                        ? withOutcome(id, Outcome.HANDLED)
-                        : failed(id, result.error().orElse("the connection was lost"));
+                result.isUnsuccessful()
+                        ? failed(id, result.error().orElse("the connection was lost"))
+                        : withOutcome(id, Outcome.HANDLED);
             case SETTLED -> withOutcome(id, result.claim().requireRow().isDead() ? Outcome.WAITING : Outcome.DUPLICATE);
             case BUSY -> withOutcome(id, Outcome.RUNNING);
             case REPEAT, DEAD, EARLY, EXPIRED, BEHIND, UNSEEN, GONE -> withOutcome(id, Outcome.WAITING);

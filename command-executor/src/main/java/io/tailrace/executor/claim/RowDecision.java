@@ -43,6 +43,14 @@ public sealed interface RowDecision {
         }
     }
 
+    /** The handler has succeeded, and the row is completed with its writes. */
+    record Complete() implements RowDecision {
+        @Override
+        public Outcome outcome() {
+            return Outcome.COMPLETED;
+        }
+    }
+
     /** Run nothing, and report the state that the claim found. */
     record Report() implements RowDecision {}
 

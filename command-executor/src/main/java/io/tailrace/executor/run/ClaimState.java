@@ -40,12 +40,8 @@ final class ClaimState {
     /** The lease is written, and the external handler has not returned. */
     record Leased(ExternalRun run) implements WithLease {}
 
-    /**
-     * The external handler has returned.
-     *
-     * @param failure null after a success
-     */
-    record Called(ExternalRun run, @Nullable RowDecision failure) implements WithLease {}
+    /** The external handler has returned. */
+    record Called(ExternalRun run, RowDecision decision) implements WithLease {}
 
     /**
      * A suspect's failure that was stamped in advance; see {@link RowClaimer}.
@@ -83,8 +79,8 @@ final class ClaimState {
         phase = new Leased(run);
     }
 
-    void recordCall(@Nullable RowDecision failure) {
-        phase = new Called(require(Leased.class).run(), failure);
+    void recordCall(RowDecision decision) {
+        phase = new Called(require(Leased.class).run(), decision);
     }
 
     void dropLease() {

@@ -38,7 +38,7 @@ record ExternalRunner(WorkerContext context, HandlerInvoker invoker, RowStamper 
         try {
             state.recordCall(chain.around(
                     chain.describe(run.claim, run.decision.handler()),
-                    refusal -> failureOfCall(run, state.conflicts(), onEntry, refusal)));
+                    refusal -> decisionOfCall(run, state.conflicts(), onEntry, refusal)));
         } catch (RuntimeException | Error bug) {
             // The effect may have happened, so the lease is left to expire, which uses an attempt.
             state.dropLease();
@@ -46,14 +46,14 @@ record ExternalRunner(WorkerContext context, HandlerInvoker invoker, RowStamper 
         }
     }
 
-    private @Nullable RowDecision failureOfCall(
+    private RowDecision decisionOfCall(
             ExternalRun run, int conflicts, Runnable onEntry, @Nullable HandlerOutcome refusal) {
         Channel channel = context.channel();
         ExternalHandler handler = (ExternalHandler) run.decision.handler();
         Duration timeout = handler.timeout().orElse(channel.config().handlerTimeout());
         HandlerOutcome outcome = refusal != null ? refusal : invoker.callExternal(handler, run, timeout, onEntry);
         if (outcome.isSuccess()) {
-            return null;
+            return new RowDecision.Complete();
         }
         if (outcome.thrown() instanceof RequestAbandoned request) {
             run.mayContinue(request);
@@ -66,10 +66,10 @@ record ExternalRunner(WorkerContext context, HandlerInvoker invoker, RowStamper 
     void stamp(Connection connection, KeyBatch batch) throws SQLException {
         ClaimState state = batch.state();
         ClaimState.WithLease phase = state.require(ClaimState.WithLease.class);
-        RowDecision failure = phase instanceof ClaimState.Called called ? called.failure() : NOT_CALLED;
-        boolean hadLease = failure == null
+        RowDecision decision = phase instanceof ClaimState.Called called ? called.decision() : NOT_CALLED;
+        boolean hadLease = decision instanceof RowDecision.Complete
                 ? stampSuccess(connection, batch, phase.run())
-                : stampFailure(connection, batch, phase.run(), failure);
+                : stampFailure(connection, batch, phase.run(), decision);
         if (!hadLease) {
             connection.rollback();
             state.dropLease();

@@ -20,7 +20,6 @@ record HandlerStep(WorkerContext context, HandlerInvoker invoker, RowClaimer cla
     private static final Logger LOG = LoggerFactory.getLogger(HandlerStep.class);
 
     /** See {@link RunChain.Attempt#run}. */
-    @Nullable
     RowDecision run(
             RowTransaction transaction, KeyBatch batch, RowClaimer.Claimed claimed, @Nullable HandlerOutcome refusal) {
         Claim claim = claimed.claim();
@@ -52,11 +51,10 @@ record HandlerStep(WorkerContext context, HandlerInvoker invoker, RowClaimer cla
     }
 
     /** The handler's writes and the completion commit together or not at all. */
-    private @Nullable RowDecision complete(
-            RowTransaction transaction, KeyBatch batch, Claim claim, RowDecision.RunHandler run) {
+    private RowDecision complete(RowTransaction transaction, KeyBatch batch, Claim claim, RowDecision.RunHandler run) {
         try {
             return stamper.complete(transaction, batch, claim, run)
-                    ? null
+                    ? new RowDecision.Complete()
                     : claimAgain(transaction, batch, policy(batch, claim).claimLost(null));
         } catch (SQLException thrown) {
             SQLException error = transaction.withSqlState(thrown);

@@ -217,13 +217,12 @@ public final class RowWorker {
         return queryPool(batch, connection -> {
                     batch.flush(connection);
                     Claimed claimed = claimer.claim(connection, batch, null);
-                    return Optional.ofNullable(
-                            runIfExpected(RowTransaction.on(connection), batch, expected, claimed, refusal));
+                    return Optional.of(runIfExpected(RowTransaction.on(connection), batch, expected, claimed, refusal));
                 })
                 .orElse(HandlerStep.LOST);
     }
 
-    private @Nullable RowDecision runIfExpected(
+    private RowDecision runIfExpected(
             RowTransaction transaction,
             KeyBatch batch,
             RunDetails expected,

@@ -29,11 +29,10 @@ final class RunChain {
     @FunctionalInterface
     interface Attempt {
         /**
-         * Returns what becomes of the row; null if it has completed.
+         * Returns what becomes of the row.
          *
          * @param refusal the failure of an interceptor, which takes the place of the handler's call; usually null
          */
-        @Nullable
         RowDecision run(@Nullable HandlerOutcome refusal);
     }
 
@@ -58,7 +57,6 @@ final class RunChain {
                 : RunDetails.expectedFrom(channel, record);
     }
 
-    @Nullable
     RowDecision around(RunDetails run, Attempt attempt) {
         if (isEmpty()) {
             return attempt.run(null);
@@ -77,8 +75,8 @@ final class RunChain {
         return call.decision;
     }
 
-    private static RunOutcome outcomeOf(@Nullable RowDecision decision) {
-        if (decision == null) {
+    private static RunOutcome outcomeOf(RowDecision decision) {
+        if (decision instanceof RowDecision.Complete) {
             return RunOutcome.COMPLETED;
         }
         if (decision.equals(SKIPPED)) {
@@ -103,7 +101,7 @@ final class RunChain {
 
         private int entered = -1;
         private boolean ended;
-        private @Nullable RowDecision decision;
+        private RowDecision decision = SKIPPED;
 
         /** Kept from the interceptors, which might swallow it. */
         private @Nullable Throwable bug;

@@ -89,7 +89,7 @@ final class SharedTransaction {
         }
     }
 
-    private @Nullable RowDecision begin(Sharing.Group ofRecords) {
+    private RowDecision begin(Sharing.Group ofRecords) {
         Transactions manager = context.channel().manager();
         if (manager == null || chain.isEmpty()) {
             return claimAll(manager);
@@ -99,7 +99,7 @@ final class SharedTransaction {
         tasks.get(0).runAlone();
         RunDetails first = chain.predict(tasks.get(0).record()).orElse(null);
         return first == null
-                ? null
+                ? RunChain.SKIPPED
                 : chain.around(first, refusal -> {
                     RowDecision claimed = refusal == null ? claimAll(manager) : ROLLED_BACK;
                     return next != null && next.details().equals(first) ? runNext(null) : claimed;
@@ -160,7 +160,7 @@ final class SharedTransaction {
                 && permit.isValid();
     }
 
-    private @Nullable RowDecision runNext(@Nullable HandlerOutcome refusal) {
+    private RowDecision runNext(@Nullable HandlerOutcome refusal) {
         Row row = Objects.requireNonNull(next);
         RowTransaction open = Objects.requireNonNull(transaction);
         SharedClaim locked = Objects.requireNonNull(claims);
@@ -176,10 +176,10 @@ final class SharedTransaction {
         // A callback must see its own row's context, and should not fire because of a later row's failure.
         open.whyNotReleased().ifPresent(cause -> sharing.exclude(row.claim(), cause));
         next = open.mayHaveCallbacks() ? null : takeNext(locked);
-        return next == null ? commit(open, locked) : null;
+        return next == null ? commit(open, locked) : new RowDecision.Complete();
     }
 
-    private @Nullable RowDecision commit(RowTransaction open, SharedClaim locked) {
+    private RowDecision commit(RowTransaction open, SharedClaim locked) {
         boolean isCompleted = false;
         try {
             isCompleted = locked.complete(ran.stream().map(Row::claim).toList());
@@ -187,7 +187,7 @@ final class SharedTransaction {
                 open.commit();
             }
             end();
-            return isCompleted ? null : ROLLED_BACK;
+            return isCompleted ? new RowDecision.Complete() : ROLLED_BACK;
         } catch (SQLException error) {
             if (!isCompleted && UNIQUE_VIOLATION.equals(error.getSQLState())) {
                 sharing.exclude(ran.get(0).claim(), "it writes its events to the inbox itself");

@@ -38,22 +38,26 @@ public record SingleRowRunner(Channel channel, HandlerInvoker invoker, CommitAct
     /**
      * The result of one claim and run.
      *
-     * @param decision null if the handler succeeded or did not run
+     * @param decision {@link RowDecision.Report} if the row did not run
      */
-    public record RunResult(Claim claim, @Nullable RowDecision decision) {
+    public record RunResult(Claim claim, RowDecision decision) {
+
+        /** Whether the row ran and was not completed. */
+        public boolean isUnsuccessful() {
+            return claim.verdict() == Claim.Verdict.RUN && !(decision instanceof RowDecision.Complete);
+        }
 
         /** Returns the outcome, which may not be stamped yet. Empty if the row did not run or the connection was lost. */
         public Optional<Outcome> outcome() {
             if (claim.verdict() != Claim.Verdict.RUN || decision instanceof RowDecision.ClaimAgain) {
                 return Optional.empty();
             }
-            return Optional.of(decision == null ? Outcome.COMPLETED : decision.outcome());
+            return Optional.of(decision.outcome());
         }
 
         /** Returns the error of a failed run, with the row's secrets masked. */
         public Optional<String> error() {
-            return Optional.ofNullable(decision)
-                    .map(RowDecision::errorDetails)
+            return Optional.ofNullable(decision.errorDetails())
                     .map(error -> error.errorClass() + ": " + error.message());
         }
 
@@ -76,7 +80,8 @@ public record SingleRowRunner(Channel channel, HandlerInvoker invoker, CommitAct
     private RunResult run(RowTransaction transaction, ClaimRequest request) throws SQLException {
         transaction.applySettings();
         Claim claim = channel.table().claimForCaller(transaction.connection(), request);
-        return new RunResult(claim, claim.verdict() == Claim.Verdict.RUN ? runHandler(transaction, claim) : null);
+        return new RunResult(
+                claim, claim.verdict() == Claim.Verdict.RUN ? runHandler(transaction, claim) : RunChain.SKIPPED);
     }
 
     /**
@@ -92,7 +97,7 @@ public record SingleRowRunner(Channel channel, HandlerInvoker invoker, CommitAct
             try (RowTransaction transaction = begin(manager, pool, refusal)) {
                 RunResult run = run(transaction, request);
                 result.set(run);
-                return run.claim().verdict() == Claim.Verdict.RUN ? run.decision() : RunChain.SKIPPED;
+                return run.decision();
             } catch (SQLException e) {
                 failure.set(e);
                 return RunChain.SKIPPED;
@@ -121,12 +126,12 @@ public record SingleRowRunner(Channel channel, HandlerInvoker invoker, CommitAct
                 ? new RowDecision.Wait(
                         wait.attemptsUsed(), toDelay(wait.retryTime()), wait.errorDetails(), wait.outcome())
                 : result.decision;
-        if (decision != null) {
+        if (result.isUnsuccessful()) {
             channel.table().stamp(connection, claim, decision, channel.config().haltsKey(claim.name()));
         }
     }
 
-    private @Nullable RowDecision runHandler(RowTransaction transaction, Claim claim) throws SQLException {
+    private RowDecision runHandler(RowTransaction transaction, Claim claim) throws SQLException {
         Optional<RowDecision> malformed = FailurePolicy.ifMalformed(claim.requireRow());
         if (malformed.isPresent()) {
             return malformed.get();
@@ -145,7 +150,7 @@ public record SingleRowRunner(Channel channel, HandlerInvoker invoker, CommitAct
                 : chain.around(chain.describe(claim, handler.get()), attempt);
     }
 
-    private @Nullable RowDecision attempt(
+    private RowDecision attempt(
             RowTransaction transaction, Claim claim, CommandHandler handler, @Nullable HandlerOutcome refusal) {
         HandlerOutcome outcome = refusal != null
                 ? refusal
@@ -154,11 +159,11 @@ public record SingleRowRunner(Channel channel, HandlerInvoker invoker, CommitAct
             if (!outcome.isSuccess()) {
                 return policy(claim).afterRun(outcome, invoker.undo(transaction, outcome));
             }
-            RowDecision failure = complete(transaction, claim);
-            if (failure != null && !transaction.isManaged()) {
+            RowDecision decision = complete(transaction, claim);
+            if (!(decision instanceof RowDecision.Complete) && !transaction.isManaged()) {
                 invoker.undo(transaction, outcome);
             }
-            return failure;
+            return decision;
         } finally {
             if (outcome.interruptedExternally()) {
                 // Restore the interrupt for the caller, who owns the thread.
@@ -167,7 +172,7 @@ public record SingleRowRunner(Channel channel, HandlerInvoker invoker, CommitAct
         }
     }
 
-    private @Nullable RowDecision complete(RowTransaction transaction, Claim claim) {
+    private RowDecision complete(RowTransaction transaction, Claim claim) {
         try {
             if (!channel.table().complete(transaction.connection(), claim)) {
                 return policy(claim).claimLost(null);
@@ -177,7 +182,7 @@ public record SingleRowRunner(Channel channel, HandlerInvoker invoker, CommitAct
             } else {
                 commitAction.accept(transaction.connection());
             }
-            return null;
+            return new RowDecision.Complete();
         } catch (SQLException e) {
             return policy(claim).afterCommitFailure(e);
         }

@@ -12,7 +12,7 @@ class ClaimStateTest {
     void refusesTransitionFromAnotherPhase() {
         ClaimState state = new ClaimState();
         assertThatIllegalStateException()
-                .isThrownBy(() -> state.recordCall(null))
+                .isThrownBy(() -> state.recordCall(new RowDecision.Complete()))
                 .withMessageContaining("Due, not Leased");
         assertThatIllegalStateException().isThrownBy(state::dropLease);
 

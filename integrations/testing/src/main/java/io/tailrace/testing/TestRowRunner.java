@@ -120,7 +120,7 @@ final class TestRowRunner {
         SingleRowRunner.RunResult result =
                 claimAndRun(single, claimRequest(row), fixedTime == null ? null : Duration.between(now, fixedTime));
         single.stamp(connection, result);
-        if (result.decision() != null && row.place() == null) {
+        if (result.isUnsuccessful() && row.place() == null) {
             placed.add(row.id());
         }
         rows.shiftDueTimes(connection, row, clockOffset);
