@@ -29,6 +29,9 @@ import org.junit.jupiter.params.provider.EnumSource;
 @RealParts
 class ClaimCostTest {
 
+    private static final Duration LEASE = Duration.ofMinutes(5);
+    private static final String OPEN_SNAPSHOT = "SET TRANSACTION ISOLATION LEVEL REPEATABLE READ; SELECT 1";
+
     private final CommandTable table = new CommandTable(TableNames.DEFAULT, Duration.ofSeconds(7));
 
     @BeforeEach
@@ -112,33 +115,61 @@ class ClaimCostTest {
     void leaseUnderAnOpenSnapshotLeavesOneIndexEntryToItsOwnKey(RowKind kind, Stack stack) throws Exception {
         int rows = 200;
         try (Connection snapshot = ClaimDatabase.open(stack)) {
-            Sql.run(snapshot, "SET TRANSACTION ISOLATION LEVEL REPEATABLE READ; SELECT 1");
+            Sql.run(snapshot, OPEN_SNAPSHOT);
 
             assertThat(readsOfLeases(kind, stack, rows, row -> "busy")).isLessThan(rows * (rows - 1L) / 2 + 10L * rows);
             assertThat(readsOfLeases(kind, stack, rows, row -> "key-" + row)).isLessThan(10L * rows);
         }
     }
 
-    private static long readsOfLeases(RowKind kind, Stack stack, int rows, IntFunction<String> keyOfRow)
+    /** The statistics make the index of leased commands look empty, but the snapshot keeps an entry for each lease. */
+    @ParameterizedTest
+    @EnumSource
+    void renewalAndFailureUnderAnOpenSnapshotReadNoOtherLease(RowKind kind, Stack stack) throws Exception {
+        int rows = 100;
+        List<ClaimRequest> requests = dueAmongOthers(kind, stack, rows, row -> "");
+        Leases leases = new Leases(kind.table());
+        try (Connection snapshot = ClaimDatabase.open(stack);
+                Connection connection = ClaimDatabase.open(stack)) {
+            Sql.run(snapshot, OPEN_SNAPSHOT);
+            long before = indexReads(connection);
+            for (ClaimRequest request : requests) {
+                UUID token = UUID.randomUUID();
+                Claim claim = leases.table().claim(connection, request);
+                leases.acquireAndCommit(connection, claim, token, LEASE, false);
+                assertThat(leases.renew(connection, request, token, LEASE)).isTrue();
+                assertThat(leases.convertToClaim(connection, claim, token)).isPresent();
+                connection.commit();
+            }
+            assertThat(indexReads(connection) - before).isLessThan(15L * rows);
+        }
+    }
+
+    private static List<ClaimRequest> dueAmongOthers(RowKind kind, Stack stack, int rows, IntFunction<String> keyOfRow)
             throws SQLException {
-        List<ClaimRequest> requests;
         try (Connection admin = stack.connect()) {
             // With few rows, reading the whole table is the best plan.
             Sql.run(admin, """
                     INSERT INTO tailrace.internal_command (command_name) SELECT 'other' FROM generate_series(1, 2000);
                     INSERT INTO tailrace.delivery (subscription, event_id, status)
                         SELECT 'billing', gen_random_uuid(), 'COMPLETED' FROM generate_series(1, 2000)""");
-            requests =
+            List<ClaimRequest> requests =
                     kind.due(admin, IntStream.range(0, rows).mapToObj(keyOfRow).toArray(String[]::new));
             Sql.run(admin, "ANALYZE " + kind.tableName + "; SELECT pg_stat_force_next_flush()");
+            return requests;
         }
+    }
+
+    private static long readsOfLeases(RowKind kind, Stack stack, int rows, IntFunction<String> keyOfRow)
+            throws SQLException {
+        List<ClaimRequest> requests = dueAmongOthers(kind, stack, rows, keyOfRow);
         Leases leases = new Leases(kind.table());
         try (Connection connection = ClaimDatabase.open(stack)) {
             long before = indexReads(connection);
             for (ClaimRequest request : requests) {
                 UUID token = UUID.randomUUID();
                 Claim claim = leases.table().claim(connection, request);
-                leases.acquireAndCommit(connection, claim, token, Duration.ofMinutes(5), false);
+                leases.acquireAndCommit(connection, claim, token, LEASE, false);
                 assertThat(leases.completeAndCommit(connection, claim, token)).isTrue();
             }
             return indexReads(connection) - before;

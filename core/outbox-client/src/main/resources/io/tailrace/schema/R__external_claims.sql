@@ -1,6 +1,8 @@
 -- An external handler runs outside a transaction and holds a lease on its command. A subscription's webhook holds one on the
 -- inbox row of its event. Every write needs the lease's token.
 -- A lease does not raise the revision, so the record stays valid for the next partition owner.
+-- A command's token is compared inside coalesce. The planner could otherwise read the whole index of leased commands instead of
+-- finding the id, and a long transaction keeps an entry there for each finished lease.
 
 -- Leases a command that this transaction has claimed. Returns false if the claim is lost.
 CREATE OR REPLACE FUNCTION ${schema}.begin_external(
@@ -22,7 +24,7 @@ CREATE OR REPLACE FUNCTION ${schema}.renew_external(p_id uuid, p_turn integer, p
     LANGUAGE plpgsql VOLATILE SET search_path = pg_catalog, pg_temp AS $sql$
 BEGIN
     UPDATE ${command} c SET claimed_until = clock_timestamp() + p_lease_ms * interval '1 millisecond'
-        WHERE c.id = p_id AND c.claim_token = p_token AND c.turn <= p_turn AND c.status = 'PENDING';
+        WHERE c.id = p_id AND coalesce(c.claim_token = p_token, false) AND c.turn <= p_turn AND c.status = 'PENDING';
     RETURN FOUND;
 END
 $sql$;
@@ -47,7 +49,7 @@ BEGIN
         PERFORM pg_advisory_xact_lock(${schema}.lock_key('commands', p_source, p_key));
     END IF;
     UPDATE ${command} c SET claim_token = NULL, claimed_until = NULL
-        WHERE c.id = p_id AND c.claim_token = p_token AND c.turn <= p_turn AND c.status = 'PENDING';
+        WHERE c.id = p_id AND coalesce(c.claim_token = p_token, false) AND c.turn <= p_turn AND c.status = 'PENDING';
     RETURN CASE WHEN FOUND THEN pg_current_xact_id()::text::bigint END;
 END
 $sql$;

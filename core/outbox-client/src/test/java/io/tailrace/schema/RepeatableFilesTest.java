@@ -24,7 +24,7 @@ class RepeatableFilesTest {
             "3234c25e6291",
             "706848ff30a1",
             "ebda943db86a",
-            "cb083fe825a5");
+            "c271202aa205");
 
     @Test
     void changedFileRequiresNewRevision() {
