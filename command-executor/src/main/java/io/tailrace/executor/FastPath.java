@@ -6,15 +6,13 @@ import io.tailrace.contract.config.ContractsConfig;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.config.WebhookSettings;
-import io.tailrace.contract.format.Checked;
 import io.tailrace.contract.format.Contracts;
 import io.tailrace.contract.name.NamePattern;
+import io.tailrace.contract.name.RowName;
 import io.tailrace.contract.record.Place;
-import io.tailrace.contract.record.Reason;
+import io.tailrace.contract.redact.Secrets;
 import io.tailrace.executor.claim.ClaimRequest;
 import io.tailrace.executor.claim.EventContent;
-import io.tailrace.executor.claim.OutboxReader;
-import io.tailrace.executor.claim.OutboxReader.OutboxEntry;
 import io.tailrace.executor.claim.PauseTable;
 import io.tailrace.executor.claim.PauseTable.PauseEntry;
 import io.tailrace.executor.handler.Handlers;
@@ -26,7 +24,8 @@ import io.tailrace.executor.run.ChannelHandlers;
 import io.tailrace.executor.run.HandlerInvoker;
 import io.tailrace.executor.run.HandlerWatchdog;
 import io.tailrace.executor.run.SingleRowRunner;
-import io.tailrace.postgres.format.HeadersColumn;
+import io.tailrace.postgres.outbox.OutboxReader;
+import io.tailrace.postgres.outbox.OutboxRow;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Clock;
@@ -69,6 +68,7 @@ public final class FastPath implements AutoCloseable {
     private final PauseTable pauseTable;
     private final LimitRules limits;
     private final Contracts contracts;
+    private final Secrets scrubbed;
     private final SingleRowRunner runner;
     private final HandlerWatchdog watchdog = new HandlerWatchdog();
     private final HandlerMetrics metrics;
@@ -89,8 +89,8 @@ public final class FastPath implements AutoCloseable {
          */
         FAILED,
         /**
-         * The event is malformed, violates its contract or does not match the subscription, or its handler is missing or
-         * switched off here.
+         * The event is malformed, violates its contract, has a null or empty secret that may have been scrubbed, or does
+         * not match the subscription; or its handler is missing or switched off here.
          */
         NOT_TAKEN,
         /**
@@ -144,6 +144,7 @@ public final class FastPath implements AutoCloseable {
         this.pauseTable = new PauseTable(config.source().tables(), subscription);
         this.limits = new LimitRules(config.limits(), subscription);
         this.contracts = ContractsConfig.of(configured).contracts();
+        this.scrubbed = config.redact().scrubs() ? config.redact().secrets() : Secrets.NONE;
         Channel channel = Channel.of(config, new ChannelHandlers(subscription, handlers), clock, () -> 0.5);
         HandlerInvoker invoker = new HandlerInvoker(channel, watchdog, metrics::recordDuration);
         this.runner = new SingleRowRunner(channel, invoker, Connection::commit);
@@ -189,7 +190,7 @@ public final class FastPath implements AutoCloseable {
                 all.add(failed(id, "the calling thread was interrupted before the handler started"));
                 continue;
             }
-            OutboxEntry event = snapshot.events().get(id);
+            OutboxRow event = snapshot.events().get(id);
             Dispatched dispatched = event == null
                     ? withOutcome(id, Outcome.NOT_FOUND)
                     : dispatchOne(connections, event, snapshot.pauses());
@@ -203,47 +204,47 @@ public final class FastPath implements AutoCloseable {
         watchdog.close();
     }
 
-    private static void requireNoOrderingKey(OutboxEntry event) {
+    private static void requireNoOrderingKey(OutboxRow event) {
         if (event.orderingKey() != null) {
             throw new IllegalArgumentException(
                     ("event %s (%s) has an ordering key: on the fast path it would overtake earlier events of its key. Leave "
                                     + "it to its subscription, or publish it without a key")
-                            .formatted(event.id(), event.content().name()));
+                            .formatted(event.id(), event.name()));
         }
     }
 
-    private Dispatched dispatchOne(DataSource connections, OutboxEntry event, Map<String, PauseEntry> pauses) {
+    private Dispatched dispatchOne(DataSource connections, OutboxRow event, Map<String, PauseEntry> pauses) {
         UUID id = event.id();
-        String eventName = event.content().name();
-        boolean subscribed = event.name()
-                .filter(name -> subscription.takes(name, event.content().version()))
-                .isPresent();
+        String eventName = event.name();
+        boolean subscribed = event.version().isPresent()
+                && subscription.takes(
+                        RowName.event(eventName).name().orElseThrow(),
+                        event.version().getAsInt());
         ChannelHandlers handlers = runner.channel().handlers();
-        boolean hasHandler = handlers.find(event.content()).isPresent()
+        boolean hasHandler = handlers.find(EventContent.of(event)).isPresent()
                 && NamePattern.best(subscription.missing().switchedOff().keySet(), eventName)
                         .isEmpty();
         if (!subscribed || !hasHandler) {
             return withOutcome(id, Outcome.NOT_TAKEN);
         }
-        if (pauseTable.isPaused(pauses, eventName, event.content().origin().tenantId())
-                || limits.isLimited(eventName)) {
+        if (pauseTable.isPaused(pauses, eventName, event.origin().tenantId()) || limits.isLimited(eventName)) {
             return withOutcome(id, Outcome.WAITING);
         }
         ConnectionCallback<Dispatched> run = connection -> {
-            Optional<OutboxEntry> loaded = outbox.find(connection, id);
+            Optional<OutboxRow> loaded = outbox.find(connection, id);
             if (loaded.isEmpty()) {
                 return withOutcome(id, Outcome.NOT_FOUND);
             }
-            return violatesContract(loaded.get())
-                    ? withOutcome(id, Outcome.NOT_TAKEN)
-                    : toDispatched(id, runner.run(connection, request(loaded.get())));
+            return mayRun(loaded.get())
+                    ? toDispatched(id, runner.run(connection, request(loaded.get())))
+                    : withOutcome(id, Outcome.NOT_TAKEN);
         };
         Optional<Transactions> manager = handlers.handlers().transactions();
         try {
             if (manager.isEmpty()) {
                 return withConnection(connections, run);
             }
-            Optional<OutboxEntry> loaded = withConnection(connections, connection -> outbox.find(connection, id));
+            Optional<OutboxRow> loaded = withConnection(connections, connection -> outbox.find(connection, id));
             return loaded.isPresent()
                     ? runManaged(manager.get(), connections, loaded.get())
                     : withOutcome(id, Outcome.NOT_FOUND);
@@ -252,30 +253,24 @@ public final class FastPath implements AutoCloseable {
         }
     }
 
-    private Dispatched runManaged(Transactions manager, DataSource connections, OutboxEntry event) throws SQLException {
-        return HeadersColumn.parse(event.content().headersJson()).problems().isEmpty() && !violatesContract(event)
+    private Dispatched runManaged(Transactions manager, DataSource connections, OutboxRow event) throws SQLException {
+        return mayRun(event)
                 ? toDispatched(event.id(), runner.runManaged(manager, connections, request(event)))
                 : withOutcome(event.id(), Outcome.NOT_TAKEN);
     }
 
-    /** The router makes the dead letter. */
-    private boolean violatesContract(OutboxEntry event) {
-        EventContent content = event.content();
-        return event.name()
-                .flatMap(name -> contracts.check(name, content.version(), content.contentType(), content.payload()))
-                .filter(Checked::isViolated)
-                .isPresent();
+    /** Any other event is left to the router, which delivers it as it was inserted or makes its dead letter. */
+    private boolean mayRun(OutboxRow event) {
+        return event.forHandler(scrubbed, contracts).isPresent();
     }
 
     /** Builds the same request as a first delivery through Kafka. */
-    private ClaimRequest request(OutboxEntry event) {
-        return new ClaimRequest(event.id(), ceSource, null, NO_PLACE, 0, OptionalLong.empty(), false, event.content());
+    private ClaimRequest request(OutboxRow event) {
+        return new ClaimRequest(
+                event.id(), ceSource, null, NO_PLACE, 0, OptionalLong.empty(), false, EventContent.of(event));
     }
 
     private static Dispatched toDispatched(UUID id, SingleRowRunner.RunResult result) {
-        if (result.reason().equals(Optional.of(Reason.MALFORMED))) {
-            return withOutcome(id, Outcome.NOT_TAKEN);
-        }
         return switch (result.claim().verdict()) {
             case RUN ->
                 result.isUnsuccessful()
@@ -299,21 +294,21 @@ public final class FastPath implements AutoCloseable {
         return failed(id, "SQLSTATE " + error.getSQLState() + ": " + error.getMessage());
     }
 
-    private Dispatched report(@Nullable OutboxEntry event, Dispatched dispatched) {
+    private Dispatched report(@Nullable OutboxRow event, Dispatched dispatched) {
         metrics.recordFastPath(dispatched.outcome());
         if (dispatched.outcome() == Outcome.FAILED) {
             LOG.info(
                     "Event of {} failed on the fast path and is left to the subscription: rowId={} name={} error={}",
                     subscription.name(),
                     dispatched.id(),
-                    event == null ? "" : SafeText.of(event.content().name()),
+                    event == null ? "" : SafeText.of(event.name()),
                     SafeText.of(dispatched.error().orElse("").replaceAll("(?s):.*", "")));
         }
         return dispatched;
     }
 
     /** The events and paused names, read once before dispatching starts. */
-    private record Snapshot(Map<UUID, OutboxEntry> events, Map<String, PauseEntry> pauses) {}
+    private record Snapshot(Map<UUID, OutboxRow> events, Map<String, PauseEntry> pauses) {}
 
     private interface ConnectionCallback<T> {
         T apply(Connection connection) throws SQLException;

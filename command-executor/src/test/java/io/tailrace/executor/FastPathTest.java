@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tailrace.client.Event;
 import io.tailrace.client.TailraceClient;
+import io.tailrace.contract.config.RedactConfig;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.executor.FastPath.Dispatched;
@@ -284,6 +285,38 @@ class FastPathTest {
             assertThat(two.row(id)).isEqualTo("none");
             stack.execute("SELECT tailrace.resume_events('billing', 'shop.ordered')");
             assertThat(two.dispatch(id).outcome()).isEqualTo(Outcome.HANDLED);
+        }
+    }
+
+    /** The inbox would otherwise skip the delivery through Kafka, which has the secret. */
+    @Test
+    void leavesScrubbedOrMalformedRowToSubscription(Stack stack) throws Exception {
+        try (FastPathFixture two = new FastPathFixture(stack)) {
+            UUID whole = two.publish(null);
+            UUID scrubbed = two.publish(null);
+            UUID malformed = two.publish(null);
+            stack.execute("UPDATE tailrace.outbox SET payload = '{\"n\": null}' WHERE id = '" + scrubbed + "'");
+            stack.execute("UPDATE tailrace.outbox SET headers = '{\"a\": 1}' WHERE id = '" + malformed + "'");
+
+            assertThat(dispatchWithSecret(two, RedactConfig.Scrub.ON_DONE, List.of(whole, scrubbed, malformed)))
+                    .containsExactly(Outcome.HANDLED, Outcome.NOT_TAKEN, Outcome.NOT_TAKEN);
+            assertThat(two.row(scrubbed)).isEqualTo("none");
+            assertThat(dispatchWithSecret(two, RedactConfig.Scrub.NEVER, List.of(scrubbed)))
+                    .as("without scrubbing, a null is the application's own")
+                    .containsExactly(Outcome.HANDLED);
+        }
+    }
+
+    private static List<Outcome> dispatchWithSecret(FastPathFixture two, RedactConfig.Scrub scrub, List<UUID> ids) {
+        TailraceConfig config = two.shop
+                .config
+                .subscribing(List.of(new SubscriptionConfig(BILLING, List.of("shop.*"))))
+                .with(new RedactConfig(Map.of("shop.*", List.of("n")), Map.of(), scrub));
+        Handlers handlers = Handlers.builder().add(two.billing).build();
+        try (FastPath fast = new FastPath(config, BILLING, handlers, two.fastPathMeters, Clock.systemUTC())) {
+            return fast.dispatch(two.database, ids).stream()
+                    .map(Dispatched::outcome)
+                    .toList();
         }
     }
 

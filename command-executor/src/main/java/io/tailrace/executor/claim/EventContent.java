@@ -1,10 +1,16 @@
 package io.tailrace.executor.claim;
 
+import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Origin;
+import io.tailrace.postgres.outbox.OutboxReader;
+import io.tailrace.postgres.outbox.OutboxRow;
+import java.sql.Connection;
+import java.sql.SQLException;
 import java.util.Objects;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
+import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -68,6 +74,26 @@ public record EventContent(
             RawMetadata raw,
             boolean replay) {
         this(name, version, payload, payloadOmitted, contentType, headersJson, origin, raw, replay, null);
+    }
+
+    /** Returns the content of an outbox row. Its insert time, rounded up, stands for the commit time. */
+    public static EventContent of(OutboxRow row) {
+        long occurredMillis = row.occurredAt().plusNanos(999_999).toEpochMilli();
+        return new EventContent(
+                row.name(),
+                row.version().orElse(1),
+                row.payload(),
+                false,
+                Objects.requireNonNullElse(row.contentType(), "application/json"),
+                row.headersJson(),
+                row.origin(),
+                new RawMetadata(OptionalInt.empty(), OptionalLong.empty(), occurredMillis),
+                false);
+    }
+
+    /** Reads the oldest outbox row with an id that must exist, for a test that runs handlers without Kafka. */
+    public static EventContent readFirst(Connection connection, TableNames tables, UUID id) throws SQLException {
+        return of(new OutboxReader(tables).first(connection, id));
     }
 
     public EventContent withName(String newName, int newVersion) {

@@ -32,7 +32,8 @@ import org.slf4j.LoggerFactory;
  * the same bytes on every way, and an executor needs neither the registry nor a schema.
  *
  * <p>A destination has the order of the raw topic, so one consumer reads along, and seeks only over long gaps. It keeps
- * the payloads that it passes, because a later poll is likely to need them. Consumer thread only.
+ * the payloads that it passes, because a later poll is likely to need them. {@code RawEventFetcher} seeks in each call,
+ * which is too slow for every event of a topic. Consumer thread only.
  */
 final class RawPayloads implements AutoCloseable {
 

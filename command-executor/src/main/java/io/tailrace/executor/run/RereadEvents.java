@@ -1,21 +1,20 @@
 package io.tailrace.executor.run;
 
+import io.tailrace.contract.event.StoredEvent;
+import io.tailrace.contract.format.Contracts;
 import io.tailrace.contract.header.Received;
 import io.tailrace.contract.name.RowName;
-import io.tailrace.contract.record.Bytes;
 import io.tailrace.executor.claim.Claim;
 import io.tailrace.executor.claim.ClaimRequest;
 import io.tailrace.executor.claim.ClaimedRow;
-import io.tailrace.executor.claim.CustomHeaders;
 import io.tailrace.executor.claim.EventContent;
-import io.tailrace.executor.claim.OutboxReader;
 import io.tailrace.executor.claim.ReceivedRow;
-import io.tailrace.postgres.format.HeadersColumn;
+import io.tailrace.postgres.outbox.OutboxReader;
+import io.tailrace.postgres.outbox.OutboxRow;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.UUID;
 
 /**
  * Lets the retry or replay of a received event see a corrected {@code event-name}, {@code encoding} or
@@ -36,9 +35,8 @@ final class RereadEvents {
         }
         return new OutboxReader(channel.source().tables())
                 .find(connection, claim.id())
-                .map(OutboxReader.OutboxEntry::content)
-                .filter(stored -> isWholeCorrection(claim.id(), stored, channel))
-                .map(stored -> withContent(claim, stored))
+                .filter(stored -> isWholeCorrection(stored, channel))
+                .map(stored -> withContent(claim, EventContent.of(stored)))
                 .filter(corrected -> corrected.name().equals(row.name()) || isTaken(corrected, channel))
                 .orElse(claim);
     }
@@ -67,14 +65,12 @@ final class RereadEvents {
                         row.lagMillis()));
     }
 
-    private static boolean isWholeCorrection(UUID id, EventContent stored, Channel channel) {
-        HeadersColumn headers = HeadersColumn.parse(stored.headersJson());
-        Bytes payload = Objects.requireNonNullElse(stored.payload(), Bytes.utf8(""));
-        return headers.problems().isEmpty()
-                && headers.valid().containsKey(ReceivedRow.REREAD)
-                && CustomHeaders.markOf(id, stored.headersJson()).isPresent()
-                && !channel.secrets()
-                        .ofEvent(stored.name())
-                        .mayBeScrubbed(payload, stored.contentType(), headers.toHeaders());
+    /** No contract applies to a received event. */
+    private static boolean isWholeCorrection(OutboxRow stored, Channel channel) {
+        return stored.forHandler(channel.secrets(), Contracts.NONE)
+                .map(StoredEvent::headers)
+                .filter(headers -> headers.text(ReceivedRow.REREAD).isPresent())
+                .flatMap(Received::of)
+                .isPresent();
     }
 }

@@ -12,7 +12,6 @@ import io.tailrace.executor.claim.ClaimRequest;
 import io.tailrace.executor.claim.CommandTable;
 import io.tailrace.executor.claim.EventContent;
 import io.tailrace.executor.claim.InboxTable;
-import io.tailrace.executor.claim.OutboxReader;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.metrics.ExecutorMetrics;
 import io.tailrace.executor.run.Channel;
@@ -163,9 +162,7 @@ final class TestRowRunner {
     }
 
     private ClaimRequest claimRequest(Rows.Due row) throws SQLException {
-        EventContent event = row.isCommand()
-                ? null
-                : new OutboxReader(tables).first(connection, row.id()).content();
+        EventContent event = row.isCommand() ? null : EventContent.readFirst(connection, tables, row.id());
         return new ClaimRequest(
                 row.id(), "testing", row.key(), assignPlace(row), row.turn(), OptionalLong.empty(), false, event);
     }

@@ -162,8 +162,11 @@ public final class SecretPaths {
         return SecretMask.of(values);
     }
 
-    /** Whether a row of a table may have lost a secret by scrubbing, which leaves a null field or an empty header. */
-    public boolean mayBeScrubbed(Bytes payload, @Nullable String contentType, Headers headers) {
+    /**
+     * Whether a row of a table may have lost a secret by scrubbing. That leaves a null field or an empty header, and of a
+     * payload that is not JSON it leaves nothing.
+     */
+    public boolean mayBeScrubbed(@Nullable Bytes payload, @Nullable String contentType, Headers headers) {
         for (Headers.Entry entry : headers.entries()) {
             Bytes value = entry.value();
             if (value != null && value.length() == 0 && isSecretHeader(entry.key())) {
@@ -171,9 +174,10 @@ public final class SecretPaths {
             }
         }
         return !payloadPaths.isEmpty()
-                && find(payload, contentType, true)
-                        .map(JsonRedactor.Matches::hasNull)
-                        .orElse(true);
+                && (payload == null
+                        || find(payload, contentType, true)
+                                .filter(JsonRedactor.Matches::hasNull)
+                                .isPresent());
     }
 
     /** The header of a moved row matches by the name that it has at its destination. */

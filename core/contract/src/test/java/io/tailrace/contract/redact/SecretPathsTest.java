@@ -56,6 +56,22 @@ class SecretPathsTest {
         assertThat(redacted.map(Bytes::utf8)).contains(quoted(expected));
     }
 
+    @Test
+    void recognizesWhatScrubbingLeaves() {
+        SecretPaths paths = SecretPaths.of(List.of("a.b"));
+        for (String payload : List.of("{\"a\": {\"b\": 1}}", "{\"a\": [1]}", "1", "no JSON")) {
+            Bytes whole = Bytes.utf8(payload);
+            Bytes scrubbed = paths.scrub(whole, JSON).orElse(null);
+
+            assertThat(paths.mayBeScrubbed(whole, JSON, Headers.empty()))
+                    .as(payload)
+                    .isFalse();
+            assertThat(paths.mayBeScrubbed(scrubbed, JSON, Headers.empty()))
+                    .as(payload)
+                    .isTrue();
+        }
+    }
+
     @ParameterizedTest
     @ValueSource(
             strings = {

@@ -1,7 +1,8 @@
 package io.tailrace.operations.replay;
 
 import io.tailrace.broker.client.KafkaClients;
-import io.tailrace.broker.read.RecordFetcher;
+import io.tailrace.broker.read.RawEventFetcher;
+import io.tailrace.broker.read.RawEventFetcher.Location;
 import io.tailrace.broker.topic.TopicCatalog;
 import io.tailrace.broker.topic.TopicDefaults;
 import io.tailrace.broker.topic.TopicProvisioner;
@@ -9,7 +10,8 @@ import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.ContractsConfig;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.contract.format.Checked;
+import io.tailrace.contract.event.StoredEvent;
+import io.tailrace.contract.event.StoredEvent.Flaw;
 import io.tailrace.contract.format.Contracts;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
@@ -22,13 +24,15 @@ import io.tailrace.contract.record.Reason;
 import io.tailrace.contract.redact.Secrets;
 import io.tailrace.operations.OperationFailedException;
 import io.tailrace.operations.OperatorDatabase;
-import io.tailrace.operations.StoredEvent;
 import io.tailrace.operations.deadletter.DeadLetter;
 import io.tailrace.operations.replay.Replay.LetterResult;
 import io.tailrace.operations.replay.Replay.Outcome;
-import io.tailrace.postgres.Sql;
-import java.sql.Array;
-import java.util.ArrayList;
+import io.tailrace.postgres.format.HeadersColumn;
+import io.tailrace.postgres.outbox.OutboxReader;
+import io.tailrace.postgres.outbox.OutboxReader.Identity;
+import io.tailrace.postgres.outbox.OutboxReader.Matches;
+import java.sql.Connection;
+import java.sql.SQLException;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -50,28 +54,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class PayloadRestorer implements AutoCloseable {
 
-    /**
-     * Matches name, key and tenant as well as the id. Applications choose ids and headers expose them, so an id alone
-     * must not give access to a payload.
-     */
-    private static final String MATCHING_ROWS = """
-            FROM unnest(?::text[], ?::uuid[], ?::text[], ?::text[], ?::text[]) l (letter, id, name, key, tenant)
-            JOIN %s t ON t.id = l.id AND t.event_name = l.name
-                AND t.ordering_key IS NOT DISTINCT FROM l.key AND t.tenant_id IS NOT DISTINCT FROM l.tenant""";
-
-    private static final String SIZES =
-            "SELECT l.letter, count(*), max(coalesce(octet_length(t.payload::text), octet_length(t.payload_binary), 0)) "
-                    + MATCHING_ROWS + " GROUP BY l.letter";
-
-    private static final String CONTENT =
-            "SELECT l.letter, t.payload::text, t.payload_binary, t.headers::text " + MATCHING_ROWS;
-
-    private static final List<HeaderName> IDENTITY = List.of(
-            HeaderName.CE_ID,
-            HeaderName.CE_SOURCE,
-            HeaderName.CE_TYPE,
-            HeaderName.CE_PARTITIONKEY,
-            HeaderName.CE_TENANTID);
+    /** A dead letter knows more of its event than the id, so a raw record must match these headers too. */
+    private static final List<HeaderName> IDENTITY =
+            List.of(HeaderName.CE_SOURCE, HeaderName.CE_TYPE, HeaderName.CE_PARTITIONKEY, HeaderName.CE_TENANTID);
 
     /** @param isRaw whether the payload is in the raw topic, where the offset distinguishes rows that share an id */
     private record PayloadLookup(int rows, int payloadBytes, boolean isRaw) {}
@@ -85,7 +70,7 @@ final class PayloadRestorer implements AutoCloseable {
 
     private final Map<String, PayloadLookup> lookups = new HashMap<>();
 
-    private final RecordFetcher raw;
+    private final RawEventFetcher raw;
 
     /** Database error messages by {@code ce_source}. */
     private final Map<String, String> sourceErrors = new HashMap<>();
@@ -96,7 +81,7 @@ final class PayloadRestorer implements AutoCloseable {
         this.config = config;
         this.contracts = ContractsConfig.of(config).contracts();
         this.secrets = config.redact().secrets();
-        this.raw = new RecordFetcher(config.kafka(), config.topicNames().rawEvents());
+        this.raw = new RawEventFetcher(config);
         config.eachSource().forEach(sourceConfig -> sources.put(sourceConfig.ceSource(), sourceConfig.source()));
     }
 
@@ -118,8 +103,7 @@ final class PayloadRestorer implements AutoCloseable {
                 .collect(Collectors.toSet());
         bySource.forEach((source, sourceLetters) -> {
             try {
-                lookups.putAll(queryOutbox(
-                        SIZES, sourceLetters, row -> new PayloadLookup(row.getInt(2), row.getInt(3), false)));
+                lookUpInOutbox(source, sourceLetters);
             } catch (OperationFailedException e) {
                 sourceErrors.put(source, String.valueOf(e.getMessage()));
                 return;
@@ -153,28 +137,24 @@ final class PayloadRestorer implements AutoCloseable {
                         && hasContract(letter));
     }
 
-    /** Says why the outbox's row must not reach a subscription's handler. No router checks it on that way. */
-    private Optional<String> checkRow(DeadLetter letter, StoredEvent row) {
-        String contentType = letter.headers().textOrNull(HeaderName.CONTENT_TYPE);
-        Bytes payload = row.payload();
-        if (payload != null && secrets.ofEvent(letter.name()).mayBeScrubbed(payload, contentType, row.headers())) {
-            return Optional.of("the outbox row may have lost its secrets: insert the event again with a new id");
-        }
-        RowName name = RowName.event(letter.name()).name().orElseThrow();
-        int version = name.version(letter.headers().intValue(HeaderName.CE_EVENTVERSION))
-                .orElse(1);
-        return contracts
-                .check(name, version, contentType, payload)
-                .filter(Checked::isViolated)
-                .map(any -> "the outbox row violates its contract: correct the row or the contract");
+    /**
+     * Returns the flaw that keeps the outbox's row from a subscription's handler. The handler would get the dead letter's
+     * version and content type, so those count, and not the row's.
+     *
+     * <p>The replay of an event has no such check. The router applies the contract, and the row is scrubbed only after its
+     * dead letter is gone, so a null secret is the application's own.
+     */
+    private Optional<Flaw> flawOf(DeadLetter letter, StoredEvent row) {
+        return letter.isFromSubscription()
+                ? new StoredEvent(withSecretHeaders(letter, row).build(), row.payload()).flaw(secrets, contracts)
+                : Optional.empty();
     }
 
-    private Optional<StoredEvent> readOutbox(DeadLetter letter) {
-        if (lookupOf(letter).isRaw()) {
-            return Optional.empty();
-        }
-        Map<String, Optional<StoredEvent>> rows = queryOutbox(CONTENT, List.of(letter), StoredEvent::of);
-        return rows.getOrDefault(letter.key(), Optional.empty());
+    private static String describe(Flaw flaw) {
+        return switch (flaw) {
+            case MAY_BE_SCRUBBED -> "the outbox row may have lost its secrets: insert the event again with a new id";
+            case VIOLATES_CONTRACT -> "the outbox row violates its contract: correct the row or the contract";
+        };
     }
 
     /** Returns the size of the payload that a replay would write. */
@@ -193,8 +173,8 @@ final class PayloadRestorer implements AutoCloseable {
             return refused.orElse(replayable);
         }
         return readOutbox(letter)
-                .flatMap(row -> checkRow(letter, row))
-                .map(reason -> new LetterResult(letter, Outcome.PAYLOAD_OMITTED, reason))
+                .flatMap(row -> flawOf(letter, row))
+                .map(flaw -> new LetterResult(letter, Outcome.PAYLOAD_OMITTED, describe(flaw)))
                 .orElse(replayable);
     }
 
@@ -207,8 +187,7 @@ final class PayloadRestorer implements AutoCloseable {
             return Optional.of(letter);
         }
         return readOutbox(letter)
-                .filter(row ->
-                        !letter.isFromSubscription() || checkRow(letter, row).isEmpty())
+                .filter(row -> flawOf(letter, row).isEmpty())
                 .or(() -> readRawTopic(letter))
                 .flatMap(event -> restore(letter, event));
     }
@@ -219,46 +198,71 @@ final class PayloadRestorer implements AutoCloseable {
         if (payload == null || refusal(letter, payload.length()).isPresent()) {
             return Optional.empty();
         }
-        Headers.Builder headers = Headers.builder();
-        Map<String, @Nullable Bytes> stored = new HashMap<>();
-        event.headers().entries().forEach(entry -> stored.put(entry.key(), entry.value()));
-        letter.headers()
-                .entries()
-                .forEach(entry ->
-                        headers.add(entry.key(), entry.value() == null ? stored.get(entry.key()) : entry.value()));
+        Headers.Builder headers = withSecretHeaders(letter, event);
         // The capture failure is resolved, so remove the stage. The reason stays until the row succeeds.
         headers.put(PayloadForm.whole(!hasNoPayload)).remove(HeaderName.STAGE);
         return Optional.of(letter.with(headers.build(), payload));
     }
 
-    /**
-     * Reads the outbox rows of dead letters of one source, by {@link DeadLetter#key()}. Uses the id index and takes no
-     * locks.
-     */
-    private <T> Map<String, T> queryOutbox(String sql, List<DeadLetter> letters, Sql.RowMapper<T> mapper) {
-        List<DeadLetter> withUuid =
-                letters.stream().filter(letter -> letter.uuid().isPresent()).toList();
-        if (withUuid.isEmpty()) {
-            return Map.of();
-        }
-        SourceConfig source = Objects.requireNonNull(sources.get(withUuid.get(0).source()));
-        String table = source.tables().qualified(source.tables().outbox());
-        return new OperatorDatabase(source).read("reading " + table, connection -> {
-            List<Array> columns = new ArrayList<>();
-            columns.add(Sql.array(connection, "text", withUuid, DeadLetter::key));
-            columns.add(Sql.array(connection, "text", withUuid, DeadLetter::rowId));
-            for (HeaderName name : List.of(HeaderName.CE_TYPE, HeaderName.CE_PARTITIONKEY, HeaderName.CE_TENANTID)) {
-                columns.add(Sql.array(
-                        connection,
-                        "text",
-                        withUuid,
-                        letter -> letter.headers().text(name).orElse(null)));
-            }
-            return Sql.map(connection, sql.formatted(table), String.class, mapper, columns.toArray());
-        });
+    /** Returns the dead letter's headers, with the values that were redacted there. */
+    private static Headers.Builder withSecretHeaders(DeadLetter letter, StoredEvent event) {
+        Map<String, @Nullable Bytes> stored = new HashMap<>();
+        event.headers().entries().forEach(entry -> stored.put(entry.key(), entry.value()));
+        Headers.Builder headers = Headers.builder();
+        letter.headers()
+                .entries()
+                .forEach(entry ->
+                        headers.add(entry.key(), entry.value() == null ? stored.get(entry.key()) : entry.value()));
+        return headers;
     }
 
-    /** Reads the captured record and verifies its identity, because a recreated topic has another record at that offset. */
+    private void lookUpInOutbox(String source, List<DeadLetter> letters) {
+        List<Identity> identities =
+                letters.stream().flatMap(letter -> identityOf(letter).stream()).toList();
+        if (identities.isEmpty()) {
+            return;
+        }
+        Map<Identity, Matches> found =
+                queryOutbox(source, (outbox, connection) -> outbox.measure(connection, identities));
+        for (DeadLetter letter : letters) {
+            identityOf(letter)
+                    .map(found::get)
+                    .ifPresent(matches -> lookups.put(
+                            letter.key(), new PayloadLookup(matches.rows(), matches.payloadBytes(), false)));
+        }
+    }
+
+    /** Returns only the payload and the row's valid custom headers, because the dead letter has its own headers. */
+    private Optional<StoredEvent> readOutbox(DeadLetter letter) {
+        return identityOf(letter)
+                .filter(any -> !lookupOf(letter).isRaw())
+                .flatMap(identity ->
+                        queryOutbox(letter.source(), (outbox, connection) -> outbox.find(connection, identity)))
+                .flatMap(row -> Optional.of(HeadersColumn.parse(row.headersJson()))
+                        .filter(HeadersColumn::isReadable)
+                        .map(custom -> new StoredEvent(custom.toHeaders(), row.payload())));
+    }
+
+    private static Optional<Identity> identityOf(DeadLetter letter) {
+        return letter.uuid()
+                .map(id -> new Identity(
+                        id,
+                        letter.name(),
+                        letter.orderingKey().orElse(null),
+                        letter.tenant().orElse(null)));
+    }
+
+    private interface OutboxQuery<T> {
+        T run(OutboxReader outbox, Connection connection) throws SQLException;
+    }
+
+    private <T> T queryOutbox(String ceSource, OutboxQuery<T> query) {
+        SourceConfig source = Objects.requireNonNull(sources.get(ceSource));
+        String table = source.tables().qualified(source.tables().outbox());
+        return new OperatorDatabase(source)
+                .read("reading " + table, connection -> query.run(new OutboxReader(source.tables()), connection));
+    }
+
     private Optional<StoredEvent> readRawTopic(DeadLetter letter) {
         Headers headers = letter.headers();
         OptionalLong partition = headers.longValue(HeaderName.ORIGIN_PARTITION);
@@ -267,8 +271,10 @@ final class PayloadRestorer implements AutoCloseable {
         if (!topic.equals(config.topicNames().rawEvents()) || partition.isEmpty() || offset.isEmpty()) {
             return Optional.empty();
         }
-        return raw.fetch(Math.toIntExact(partition.getAsLong()), offset.getAsLong())
-                .flatMap(StoredEvent::of)
+        return raw.fetch(new Location(
+                        Math.toIntExact(partition.getAsLong()),
+                        offset.getAsLong(),
+                        headers.text(HeaderName.CE_ID).orElse("")))
                 .filter(event -> IDENTITY.stream()
                         .allMatch(name -> event.headers().text(name).equals(headers.text(name))));
     }

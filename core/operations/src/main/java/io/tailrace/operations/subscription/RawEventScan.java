@@ -1,12 +1,14 @@
 package io.tailrace.operations.subscription;
 
 import io.tailrace.broker.client.KafkaHeaders;
+import io.tailrace.broker.read.RawEventFetcher;
 import io.tailrace.broker.read.ScanLimit;
 import io.tailrace.broker.read.ScanResult;
 import io.tailrace.broker.read.TopicScanner;
 import io.tailrace.broker.topic.PartitionHistory;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.event.StoredEvent;
 import io.tailrace.contract.header.CommitTime;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
@@ -15,7 +17,6 @@ import io.tailrace.contract.record.PayloadForm;
 import io.tailrace.contract.record.Place;
 import io.tailrace.contract.record.RecordKind;
 import io.tailrace.operations.OperationFailedException;
-import io.tailrace.operations.StoredEvent;
 import io.tailrace.operations.TimeWindow;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -193,7 +194,7 @@ public final class RawEventScan implements AutoCloseable {
                     new Place(headers.intValue(HeaderName.SEQ).orElse(-1), record.offset()),
                     0,
                     false);
-            return StoredEvent.of(record).map(content -> new Event(row, content));
+            return RawEventFetcher.eventOf(record).map(content -> new Event(row, content));
         } catch (IllegalArgumentException e) {
             return Optional.empty();
         }

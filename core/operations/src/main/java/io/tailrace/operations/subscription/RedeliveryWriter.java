@@ -2,6 +2,7 @@ package io.tailrace.operations.subscription;
 
 import io.tailrace.broker.client.KafkaHeaders;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.event.StoredEvent;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.Bytes;
@@ -9,7 +10,6 @@ import io.tailrace.contract.record.FailureStage;
 import io.tailrace.contract.record.PayloadForm;
 import io.tailrace.contract.record.Reason;
 import io.tailrace.contract.record.RecordKind;
-import io.tailrace.operations.StoredEvent;
 import io.tailrace.operations.SyncProducer;
 import java.util.ArrayList;
 import java.util.List;
@@ -77,7 +77,7 @@ public final class RedeliveryWriter implements AutoCloseable {
                     .put(HeaderName.ERROR_CLASS, "RowGone")
                     .put(
                             HeaderName.ERROR_MESSAGE,
-                            "the raw topic no longer has the event, and its outbox row is gone, has secrets or"
+                            "the raw topic no longer has the event, and its outbox row is gone, is malformed, has secrets or"
                                     + " violates its contract");
         }
         byte[] key = Bytes.utf8(row.orderingKey() == null ? row.id().toString() : row.orderingKey())

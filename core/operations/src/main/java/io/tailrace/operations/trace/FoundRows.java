@@ -2,6 +2,7 @@ package io.tailrace.operations.trace;
 
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.event.StoredEvent;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.name.RowName;
@@ -9,7 +10,6 @@ import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.PayloadForm;
 import io.tailrace.operations.OperatorDatabase;
 import io.tailrace.operations.RowState;
-import io.tailrace.operations.StoredEvent;
 import io.tailrace.operations.deadletter.DeadLetter;
 import java.time.Instant;
 import java.util.ArrayList;

@@ -1,6 +1,7 @@
 package io.tailrace.operations.trace;
 
 import io.tailrace.contract.SafeText;
+import io.tailrace.contract.event.StoredEvent;
 import io.tailrace.contract.format.Contracts;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
@@ -13,7 +14,6 @@ import io.tailrace.contract.redact.SecretMask;
 import io.tailrace.contract.redact.SecretPaths;
 import io.tailrace.contract.redact.Secrets;
 import io.tailrace.operations.RowState;
-import io.tailrace.operations.StoredEvent;
 import io.tailrace.operations.command.Runs;
 import io.tailrace.operations.deadletter.RootCause;
 import io.tailrace.operations.trace.RowTrace.Step;

@@ -2,15 +2,16 @@ package io.tailrace.operations.trace;
 
 import io.tailrace.contract.config.LimitConfig;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.event.StoredEvent;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.BreakerScope;
+import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.PauseKind;
 import io.tailrace.operations.OperatorDatabase;
 import io.tailrace.operations.RowState;
-import io.tailrace.operations.StoredEvent;
 import io.tailrace.operations.command.CancelRequests;
 import io.tailrace.operations.command.LimitView;
 import io.tailrace.operations.command.Runs;
@@ -18,6 +19,7 @@ import io.tailrace.operations.command.StateSql;
 import io.tailrace.operations.progress.KafkaProgress;
 import io.tailrace.postgres.Sql;
 import io.tailrace.postgres.format.HeadersColumn;
+import io.tailrace.postgres.outbox.OutboxReader;
 import java.sql.Array;
 import java.sql.Connection;
 import java.sql.ResultSet;
@@ -249,13 +251,16 @@ final class TableRows {
                         "command_name", "created_at", tables.qualified(tables.internalCommand()), max, "NULL");
         Sql.RowMapper<RowFacts> content = found -> {
             RowFacts row = rowOf.map(found);
-            StoredEvent stored = StoredEvent.of(found).orElse(new StoredEvent(Headers.empty(), null));
+            Bytes payload = HeadersColumn.parse(found.getString("headers")).isReadable()
+                    ? OutboxReader.readPayload(found)
+                    : null;
             Headers.Builder headers = headerColumns(found);
             HeadersColumn.everyString(found.getString("headers"))
                     .entries()
                     .forEach(entry -> headers.add(entry.key(), entry.value()));
             row.channel(row.kind).step(RowTrace.Step.Kind.WRITTEN, "Written to the table", time(found, "written"));
-            row.copies.add(new StoredEvent(headers.build(), stored.payloadBytes() > max ? null : stored.payload()));
+            row.copies.add(
+                    new StoredEvent(headers.build(), payload == null || payload.length() > max ? null : payload));
             return row;
         };
         return Sql.list(connection, sql, content, ids);

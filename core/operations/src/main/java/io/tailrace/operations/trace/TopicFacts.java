@@ -1,13 +1,14 @@
 package io.tailrace.operations.trace;
 
 import io.tailrace.broker.client.KafkaHeaders;
+import io.tailrace.broker.read.RawEventFetcher;
 import io.tailrace.broker.read.TopicScanner;
+import io.tailrace.contract.event.StoredEvent;
 import io.tailrace.contract.header.CommitTime;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.operations.RowState;
-import io.tailrace.operations.StoredEvent;
 import io.tailrace.operations.TimeIds;
 import java.time.Duration;
 import java.time.Instant;
@@ -158,7 +159,8 @@ final class TopicFacts {
     }
 
     private static StoredEvent copy(ConsumerRecord<byte[], byte[]> record) {
-        Bytes payload = StoredEvent.of(record).map(StoredEvent::payload).orElse(null);
+        Bytes payload =
+                RawEventFetcher.eventOf(record).map(StoredEvent::payload).orElse(null);
         return new StoredEvent(KafkaHeaders.fromKafka(record.headers()), payload);
     }
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.tuple;
 
 import io.tailrace.broker.client.KafkaHeaders;
 import io.tailrace.contract.config.ConfigReader;
+import io.tailrace.contract.config.RedactConfig;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.config.TopicsConfig;
@@ -197,6 +198,18 @@ class PayloadRestorerTest {
                         tuple(id(1), json, "t-0815", "inline"),
                         tuple(id(2), json, "t-0816", "inline"),
                         tuple(id(3), "none", "t-0817", "null"));
+    }
+
+    /** A row is not scrubbed while it has a dead letter. */
+    @Test
+    void eventWithANullSecretIsReplayedFromTheOutbox() throws Exception {
+        insertEvent(1, "payload", "'{\"card\": null}'");
+        dlq.addRedacted(id(1), "omitted", 0, 0);
+        RedactConfig secrets = new RedactConfig(Map.of("*", List.of("card")), Map.of(), RedactConfig.Scrub.ON_DONE);
+
+        ActionReport report = deadLetters(config.with(secrets)).replay(Topics.EVENTS, DeadLetterFilter.ALL, REQUEST);
+
+        assertThat(text(report, 1)).isEqualTo("replayed");
     }
 
     @Test

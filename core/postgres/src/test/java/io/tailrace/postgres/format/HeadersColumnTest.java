@@ -88,6 +88,12 @@ class HeadersColumnTest {
     }
 
     @Test
+    void aTextTooLongToBeParsedIsTooLargeAndNotUnreadable() {
+        assertThat(HeadersColumn.parse("{\"a\": " + "[".repeat(8 * HeaderRules.MAX_BYTES)))
+                .isEqualTo(new HeadersColumn(Map.of(), List.of(HeaderRules.TOO_LARGE), true));
+    }
+
+    @Test
     void nestingBeyondTheParsersLimitIsUnreadable() {
         HeadersColumn column = HeadersColumn.parse("{\"a\":\"x\",\"b\":" + "[".repeat(2_000) + "]".repeat(2_000) + "}");
         assertThat(column.isReadable()).isFalse();

@@ -1,0 +1,65 @@
+package io.tailrace.contract.event;
+
+import io.tailrace.contract.format.Checked;
+import io.tailrace.contract.format.Contracts;
+import io.tailrace.contract.header.HeaderName;
+import io.tailrace.contract.header.Headers;
+import io.tailrace.contract.header.Received;
+import io.tailrace.contract.name.RowName;
+import io.tailrace.contract.record.Bytes;
+import io.tailrace.contract.redact.Secrets;
+import java.util.Optional;
+import java.util.OptionalInt;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The headers and payload of an event, as read from the outbox table or the raw topic. Both may contain secrets.
+ *
+ * <p>A raw record never changes, so it is the event that the router has checked. An outbox row may have been scrubbed or
+ * updated since. Whoever takes a row to a handler without passing a router therefore asks for its {@link #flaw} first.
+ *
+ * @param payload null if the event has none
+ */
+public record StoredEvent(Headers headers, @Nullable Bytes payload) {
+
+    /** Why an event from the outbox must not reach a handler. */
+    public enum Flaw {
+        /** A secret is null or empty. The row does not show whether the application or scrubbing wrote that value. */
+        MAY_BE_SCRUBBED,
+        VIOLATES_CONTRACT
+    }
+
+    /** Returns empty if a handler may get this event from the outbox. The headers must include the name. */
+    public Optional<Flaw> flaw(Secrets secrets, Contracts contracts) {
+        if (secrets.ofEvent(name()).mayBeScrubbed(payload, contentType(), headers)) {
+            return Optional.of(Flaw.MAY_BE_SCRUBBED);
+        }
+        return violates(contracts) ? Optional.of(Flaw.VIOLATES_CONTRACT) : Optional.empty();
+    }
+
+    /** Whether a router with these contracts would refuse the payload. A router checks no received event. */
+    public boolean violates(Contracts contracts) {
+        Optional<RowName> name = RowName.event(name()).name().filter(contracts::covers);
+        if (name.isEmpty() || Received.of(headers).isPresent()) {
+            return false;
+        }
+        OptionalInt version = name.get().version(headers.intValue(HeaderName.CE_EVENTVERSION));
+        return version.isEmpty()
+                || contracts
+                        .check(name.get(), version.getAsInt(), contentType(), payload)
+                        .filter(Checked::isViolated)
+                        .isPresent();
+    }
+
+    public int payloadBytes() {
+        return payload == null ? 0 : payload.length();
+    }
+
+    private String name() {
+        return headers.text(HeaderName.CE_TYPE).orElse("");
+    }
+
+    private @Nullable String contentType() {
+        return headers.textOrNull(HeaderName.CONTENT_TYPE);
+    }
+}

@@ -1,0 +1,5 @@
+/** An event that is fetched again from the outbox or the raw topic, and the rules for handing it to a handler. */
+@NullMarked
+package io.tailrace.contract.event;
+
+import org.jspecify.annotations.NullMarked;
