@@ -11,6 +11,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Flow;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 
 /**
  * Reads the body of an HTTP response within a size and time limit, and keeps its start. A short body is drained so that
@@ -24,6 +25,7 @@ final class AnswerBody implements HttpResponse.BodySubscriber<AnswerBody> {
     private static final int MAX_DRAIN_BYTES = 64 << 10;
 
     private final Semaphore backgroundDrains;
+    private final Supplier<CompletionStage<?>> onAccepted;
     private final ByteArrayOutputStream kept = new ByteArrayOutputStream();
 
     /** True if the body has ended, and false if reading it has failed or was given up. */
@@ -35,9 +37,18 @@ final class AnswerBody implements HttpResponse.BodySubscriber<AnswerBody> {
     @SuppressWarnings("ArrayRecordComponent") // Never compared.
     record Start(byte[] bytes, boolean isWhole) {}
 
-    /** @param backgroundDrains bounds the connections that stay open for bodies for which nobody waits */
     AnswerBody(Duration timeout, Semaphore backgroundDrains) {
+        this(timeout, backgroundDrains, () -> CompletableFuture.completedFuture(true));
+    }
+
+    /**
+     * @param backgroundDrains bounds the connections that stay open for bodies for which nobody waits
+     * @param onAccepted called once the client has accepted the body's framing; the client ends the exchange only after
+     *     the returned stage
+     */
+    AnswerBody(Duration timeout, Semaphore backgroundDrains, Supplier<CompletionStage<?>> onAccepted) {
         this.backgroundDrains = backgroundDrains;
+        this.onAccepted = onAccepted;
         var unused = ended.completeOnTimeout(false, timeout.toMillis(), TimeUnit.MILLISECONDS);
     }
 
@@ -68,8 +79,11 @@ final class AnswerBody implements HttpResponse.BodySubscriber<AnswerBody> {
 
     @Override
     public CompletionStage<AnswerBody> getBody() {
-        // Completes at once, because the status decides whether anyone waits for the body.
-        return CompletableFuture.completedFuture(this);
+        // Does not wait for the end, because the status decides whether anyone waits for the body.
+        boolean hasFailed = !ended.getNow(true);
+        return hasFailed
+                ? CompletableFuture.completedFuture(this)
+                : onAccepted.get().thenApply(unused -> this);
     }
 
     @Override

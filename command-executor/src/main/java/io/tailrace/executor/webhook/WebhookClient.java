@@ -26,6 +26,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -269,11 +270,13 @@ final class WebhookClient {
                 throw new InterruptedException("interrupted before the request was sent");
             }
             AtomicReference<Answer> begun = new AtomicReference<>();
+            CompletableFuture<CompletableFuture<?>> sent = new CompletableFuture<>();
             CompletableFuture<HttpResponse<AnswerBody>> response = client.sendAsync(request, head -> {
-                Answer answer = answer(head.statusCode(), head.headers());
-                begun.set(answer);
-                return answer.body();
+                AnswerBody body = new AnswerBody(bodyTimeout(), backgroundDrains, () -> completeEarly(sent));
+                begun.set(new Answer(head.statusCode(), head.headers(), body, request, time()));
+                return body;
             });
+            sent.complete(response);
             try {
                 await(response);
                 return Objects.requireNonNull(begun.get());
@@ -287,6 +290,17 @@ final class WebhookClient {
                 IOException failure = e.getCause() instanceof IOException io ? io : new IOException(e.getCause());
                 return withoutBody(begun.get(), failure);
             }
+        }
+
+        /**
+         * Completes the future of {@code sendAsync} before the client does. The client would do it in the common pool,
+         * which the application may keep busy, and which Java 17 and 21 replace by a thread for each task on two
+         * processors. For a future that is already complete, it submits no task.
+         *
+         * @param sent yields that future, because the answer can arrive before {@code sendAsync} has returned
+         */
+        private static CompletionStage<?> completeEarly(CompletableFuture<CompletableFuture<?>> sent) {
+            return sent.thenAccept(response -> response.complete(null));
         }
 
         private void await(CompletableFuture<?> response) throws InterruptedException, ExecutionException {
@@ -304,14 +318,18 @@ final class WebhookClient {
                 throw failure;
             }
             // The client shows nothing of a 204 that announces a body.
-            Answer answer = begun != null ? begun : answer(204, HttpHeaders.of(Map.of(), (name, value) -> true));
+            Answer answer = begun != null ? begun : noContent();
             answer.body().onError(failure);
             return answer;
         }
 
-        private Answer answer(int status, HttpHeaders headers) {
-            Duration bodyTimeout = Collections.min(List.of(BODY_TIMEOUT, limit.remaining()));
-            return new Answer(status, headers, new AnswerBody(bodyTimeout, backgroundDrains), request, time());
+        private Answer noContent() {
+            HttpHeaders none = HttpHeaders.of(Map.of(), (name, value) -> true);
+            return new Answer(204, none, new AnswerBody(bodyTimeout(), backgroundDrains), request, time());
+        }
+
+        private Duration bodyTimeout() {
+            return Collections.min(List.of(BODY_TIMEOUT, limit.remaining()));
         }
 
         private RequestTime time() {

@@ -13,6 +13,8 @@ import io.tailrace.contract.config.WebhookConfig;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
+import java.lang.management.ManagementFactory;
+import java.lang.management.ThreadMXBean;
 import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -33,6 +35,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -44,6 +47,7 @@ import javax.net.ssl.SSLParameters;
 import javax.net.ssl.TrustManagerFactory;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -279,6 +283,47 @@ class WebhookClientTest {
         } finally {
             whenOverdue.complete(500);
             server.stop(0);
+        }
+    }
+
+    /**
+     * A request that used the common pool would start a thread on two processors, and wait for ever on more. The limit
+     * leaves room for the client's pool and for other threads of the JVM.
+     */
+    @ParameterizedTest
+    @CsvSource({"204, -1", "200, -1", "500, 0"})
+    @Timeout(120)
+    void answersNeedNeitherANewThreadNorTheCommonPool(int status, int length) throws Exception {
+        int requests = 100;
+        HttpServer server = HttpServer.create(new InetSocketAddress(LOOPBACK, 0), 0);
+        server.createContext("/", exchange -> {
+            exchange.sendResponseHeaders(status, length);
+            exchange.close();
+        });
+        server.start();
+        Semaphore release = new Semaphore(0);
+        try {
+            occupyCommonPool(release);
+            WebhookClient client = new WebhookClient(
+                    config("http://127.0.0.1:" + server.getAddress().getPort(), true), InetAddress::getAllByName, null);
+            ThreadMXBean threads = ManagementFactory.getThreadMXBean();
+            long before = threads.getTotalStartedThreadCount();
+            for (int i = 0; i < requests; i++) {
+                Answer answer = client.post(new byte[0], Map.of(), () -> {});
+                assertThat(answer.statusCode()).isEqualTo(status);
+                answer.body().discard();
+            }
+            assertThat(threads.getTotalStartedThreadCount() - before).isLessThan(requests / 2);
+        } finally {
+            release.release(ForkJoinPool.getCommonPoolParallelism());
+            server.stop(0);
+        }
+    }
+
+    /** Tasks that are submitted later wait behind these. */
+    private static void occupyCommonPool(Semaphore release) {
+        for (int i = 0; i < ForkJoinPool.getCommonPoolParallelism(); i++) {
+            ForkJoinPool.commonPool().execute(release::acquireUninterruptibly);
         }
     }
 

@@ -1,9 +1,9 @@
 package io.tailrace.broker.client;
 
 import io.tailrace.broker.client.Throttling.Traffic;
+import io.tailrace.contract.Daemons;
 import java.time.Duration;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.function.DoubleSupplier;
 import org.apache.kafka.clients.producer.Callback;
@@ -78,7 +78,7 @@ public final class LoginRetryingProducer {
             throttleMillis = Traffic.WRITES.delayIn(producer.metrics());
             loginFailed = false;
             // Closing waits for callbacks, which may need a lock that the caller holds.
-            var unused = CompletableFuture.runAsync(() -> old.close(Duration.ZERO));
+            Daemons.start("tailrace-producer-close", () -> old.close(Duration.ZERO));
         }
         return producer;
     }
