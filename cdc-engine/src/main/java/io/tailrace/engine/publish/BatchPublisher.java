@@ -110,6 +110,7 @@ public final class BatchPublisher implements WalStream.ChangeSink {
         this.listener = Objects.requireNonNull(listener);
         this.nanoTime = Objects.requireNonNull(nanoTime);
         this.pending = new PendingBatch(cursor.isResuming());
+        producer.use(new WriteBudget(nanoTime, progress.throttling()::areWritesSlow));
     }
 
     /** The last position that Kafka has committed. */
@@ -135,6 +136,7 @@ public final class BatchPublisher implements WalStream.ChangeSink {
                         return false;
                     }
                     pending.startNanos = nanoTime.getAsLong();
+                    pending.followsFullTransaction = true;
                 }
                 add(change);
             }
@@ -199,7 +201,9 @@ public final class BatchPublisher implements WalStream.ChangeSink {
             return false;
         }
         WalLocation last = pending.commits.get(pending.commits.size() - 1);
-        return commandSorter.isBackdated() || progress.databaseNowMicros() - last.commitMicros() > BACKLOG_AGE_MICROS;
+        return pending.followsFullTransaction
+                || commandSorter.isBackdated()
+                || progress.databaseNowMicros() - last.commitMicros() > BACKLOG_AGE_MICROS;
     }
 
     @SuppressWarnings("ReferenceEquality") // A position that has not moved is the same instance.
@@ -338,6 +342,9 @@ public final class BatchPublisher implements WalStream.ChangeSink {
         long heartbeatMicros;
         long lastCommitMicros;
         long startNanos;
+
+        /** Shows a backlog even if the rows are recent. */
+        boolean followsFullTransaction;
 
         PendingBatch(boolean resuming) {
 

@@ -33,7 +33,7 @@ public final class RawProducer implements AutoCloseable {
     private final ProducerSink own;
     private final PositionTopic positions;
     private final DroppedMarkers droppedMarkers;
-    private final WriteBudget budget = new WriteBudget(System::nanoTime);
+    private WriteBudget budget = new WriteBudget(System::nanoTime);
     private volatile @Nullable RecordSink external;
     private String externalId = "";
     private RecordSink sink;
@@ -63,6 +63,11 @@ public final class RawProducer implements AutoCloseable {
         producer.verify();
         external = producer.open();
         externalId = producer.transactionalId();
+    }
+
+    /** Replaces the budget, between two transactions. */
+    void use(WriteBudget replacement) {
+        budget = replacement;
     }
 
     /** Fences the previous user of the slot's transactional id, and commits or aborts its open transaction. */

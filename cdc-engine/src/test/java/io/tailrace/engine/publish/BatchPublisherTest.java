@@ -35,6 +35,8 @@ import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests how batches are grouped into Kafka transactions. */
 @RealParts
@@ -117,6 +119,24 @@ class BatchPublisherTest {
         }
     }
 
+    /** The rows are recent, and arrive in batches of the default size. Each commit takes 200 ms on the manual clock. */
+    @ParameterizedTest
+    @ValueSource(ints = {1_024, 16_384})
+    void burstAfterARestTakesFewTransactions(int payloadBytes, Stack stack) throws Exception {
+        try (PublisherFixture fixture = new PublisherFixture(stack)) {
+            fixture.commitTime = Duration.ofMillis(200);
+            int rows = (8 << 20) / payloadBytes;
+            for (int left = rows; left > 0; left -= 2_048) {
+                fixture.publish(Math.min(left, 2_048), RECENT, "\"" + "x".repeat(payloadBytes - 2) + "\"");
+            }
+            assertThat(fixture.publish(0, RECENT)).isTrue();
+
+            assertThat(fixture.transactions).hasSizeBetween(2, 7);
+            assertThat(fixture.transactions.stream().mapToInt(each -> each).sum())
+                    .isEqualTo(rows);
+        }
+    }
+
     @Test
     void neitherPublishesNorConfirmsAfterStop(Stack stack) throws Exception {
         try (PublisherFixture fixture = new PublisherFixture(stack)) {
@@ -136,7 +156,7 @@ class BatchPublisherTest {
     void neitherPublishesNorConfirmsAfterError(Stack stack) throws Exception {
         try (PublisherFixture fixture = new PublisherFixture(stack)) {
             assertThat(fixture.publish(LARGE_BATCH, OLD)).isFalse();
-            Object[] unreadable = {new Unreadable(), "some.event", "key"};
+            Object[] unreadable = {new Unreadable(), "some.event", "key", "{}"};
             WalChange change = WalChange.row(new WalLocation(900, 900, 908, 0), PublisherFixture.COLUMNS, unreadable);
             assertThatThrownBy(() -> fixture.publisher.accept(List.of(change))).isInstanceOf(OutOfMemoryError.class);
             assertThat(fixture.publish(0, OLD)).isFalse();
@@ -155,7 +175,8 @@ class BatchPublisherTest {
     /** A publisher with its own topics and a manual clock. */
     private static final class PublisherFixture implements AutoCloseable {
 
-        private static final ColumnLayout COLUMNS = ColumnLayout.named(List.of("id", "event_name", "ordering_key"));
+        private static final ColumnLayout COLUMNS =
+                ColumnLayout.named(List.of("id", "event_name", "ordering_key", "payload"));
 
         private final Stack stack;
         private final AtomicLong nanos = new AtomicLong(1);
@@ -167,6 +188,7 @@ class BatchPublisherTest {
         private final RawProducer producer;
         private final BatchPublisher publisher;
         private long lsn = 800;
+        private Duration commitTime = Duration.ZERO;
 
         PublisherFixture(Stack stack) {
             this.stack = stack;
@@ -199,12 +221,16 @@ class BatchPublisherTest {
 
         /** Passes the publisher the rows of one transaction with the given age. */
         boolean publish(int rows, Duration age) throws InterruptedException {
+            return publish(rows, age, "{}");
+        }
+
+        boolean publish(int rows, Duration age, String payload) throws InterruptedException {
             long commitBefore = lsn;
             long micros = ChronoUnit.MICROS.between(Instant.EPOCH, NOW.minus(age));
             List<WalChange> changes = new ArrayList<>();
             for (int i = 0; i < rows; i++) {
                 lsn += 8;
-                Object[] values = {UUID.randomUUID().toString(), "some.event", "key"};
+                Object[] values = {UUID.randomUUID().toString(), "some.event", "key", payload};
                 changes.add(WalChange.row(new WalLocation(commitBefore, commitBefore, lsn, micros), COLUMNS, values));
             }
             return publisher.accept(changes);
@@ -228,7 +254,9 @@ class BatchPublisherTest {
         }
 
         private void onStep(BatchListener.PublishStep step, int records) {
-            if (step == BatchListener.PublishStep.AFTER_COMMIT) {
+            if (step == BatchListener.PublishStep.BEFORE_COMMIT) {
+                advanceTime(commitTime);
+            } else if (step == BatchListener.PublishStep.AFTER_COMMIT) {
                 transactions.add(records);
             }
         }

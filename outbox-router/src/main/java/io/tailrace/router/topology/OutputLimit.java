@@ -42,11 +42,12 @@ final class OutputLimit {
     /** The budget of one producer. It ends with the producer, so a thread starts small again after a failure. */
     static final class ProducerBudget {
 
-        private final WriteBudget bytes = new WriteBudget(System::nanoTime);
+        private final WriteBudget bytes;
         private final Throttling throttling;
         private final DoubleSupplier throttleMillis;
 
         ProducerBudget(Throttling throttling, DoubleSupplier throttleMillis) {
+            this.bytes = new WriteBudget(System::nanoTime, throttling::areWritesSlow);
             this.throttling = throttling;
             this.throttleMillis = throttleMillis;
         }
