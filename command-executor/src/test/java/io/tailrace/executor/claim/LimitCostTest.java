@@ -17,6 +17,8 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Counts the index entries and rows that limits read. They must grow neither with the tenants nor with a snapshot's age. */
 @RealParts
@@ -24,6 +26,7 @@ class LimitCostTest {
 
     private static final int MANY = 2000;
     private static final int FEW_READS = MANY / 4;
+    private static final int SYNC_READS = 50;
     private static final LimitConfig DAILY = TestLimits.rate("partner", 1, Duration.ofDays(1), "call");
     private static final String WAKE = "SELECT tailrace.wake_limited('commands')";
     private static final String AWAKE = " FROM tailrace.internal_command WHERE hold IS NULL";
@@ -51,6 +54,14 @@ class LimitCostTest {
                     EXECUTE statement;
                     RETURN (SELECT sum(pg_stat_get_xact_tuples_returned(r)) FROM unnest(relations) r) - before;
                 END $$""");
+        Sql.run(connection, """
+                CREATE FUNCTION pg_temp.pages(statement text) RETURNS bigint LANGUAGE plpgsql AS $$
+                DECLARE
+                    before bigint := pg_stat_get_xact_blocks_fetched('tailrace.limit_share'::regclass);
+                BEGIN
+                    EXECUTE statement;
+                    RETURN pg_stat_get_xact_blocks_fetched('tailrace.limit_share'::regclass) - before;
+                END $$""");
     }
 
     @AfterAll
@@ -67,19 +78,63 @@ class LimitCostTest {
                     tailrace.limit_spent, tailrace.limit_backlog, tailrace.limit_woken""");
     }
 
-    @Test
-    void syncSkipsWhatOldSnapshotKeeps() throws SQLException {
+    @ParameterizedTest
+    @ValueSource(ints = {MANY / 10, MANY})
+    void syncSkipsWhatOldSnapshotKeeps(int dead) throws SQLException {
         try (Connection report = openSnapshot()) {
-            stack.execute(
-                    SYNC.formatted("'partner/rate/' || n", 1, MANY), SYNC.formatted("'partner/rate/' || n", 0, MANY));
-            stack.execute(SYNC.formatted("'partner/rate'", "n % 2", MANY));
+            stack.execute("SELECT FROM tailrace.sync_permits('commands', md5('other')::uuid, 1, '[]', 3600000)");
+            leaveDeadShares(dead);
+            stack.execute(SYNC.formatted("'partner/rate'", "n % 2", dead));
             leaveExpiredStarts();
             stack.execute("UPDATE tailrace.limit_executor SET rekeyed_at = rekeyed_at - interval '1 minute'");
             stack.execute(SYNC.formatted("'other/rate'", 1, 1));
 
-            assertThat(reads(SYNC.formatted("'partner/rate'", 1, 1))).isLessThan(FEW_READS);
+            assertThat(reads(SYNC.formatted("'partner/rate'", 1, 1))).isLessThan(SYNC_READS);
             report.rollback();
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {MANY / 10, MANY})
+    void loneExecutorAlsoSkipsTheRecentSharesOfOtherTenants(int dead) throws SQLException {
+        try (Connection report = openSnapshot()) {
+            leaveDeadShares(dead);
+
+            assertThat(reads(SYNC.formatted("'partner/rate'", 1, 1))).isLessThan(SYNC_READS);
+            report.rollback();
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {MANY / 10, MANY})
+    void listOfBindingLimitsSkipsWhatOldSnapshotKeeps(int dead) throws SQLException {
+        table.confirm(connection, DAILY, 2);
+        try (Connection report = openSnapshot()) {
+            leaveDeadShares(dead);
+            stack.execute("UPDATE tailrace.limit_executor SET rekeyed_at = rekeyed_at - interval '1 minute'");
+            stack.execute(SYNC.formatted("'partner/rate/' || n", 1, 20), "ANALYZE tailrace.limit_share");
+
+            // A sequential scan counts no dead row among its reads.
+            assertThat(number("SELECT pg_temp.pages('SELECT FROM tailrace.binding_limits()')"))
+                    .isLessThan(4);
+            report.rollback();
+        }
+    }
+
+    /** Each call reports that the permit is used, and gets another. */
+    @Test
+    void shareIsWrittenOnlyIfTheCallChangesIt() throws SQLException {
+        stack.execute("""
+                DO $$
+                DECLARE
+                    shares oid := 'tailrace.limit_share'::regclass;
+                BEGIN
+                    EXECUTE $sync$%s$sync$;
+                    ASSERT pg_stat_get_xact_tuples_inserted(shares) = 1;
+                    ASSERT pg_stat_get_xact_tuples_updated(shares) = 0, pg_stat_get_xact_tuples_updated(shares) || ' updates';
+                END $$""".formatted(SYNC.formatted("'partner/rate'", 1, 10)));
+
+        assertThat(number("SELECT held FROM tailrace.limit_share")).isOne();
     }
 
     @Test
@@ -170,6 +225,11 @@ class LimitCostTest {
                 FROM generate_series(1, %1$s) n, generate_series(1, 2) place;
                 SELECT tailrace.park_flow('commands', 'limit partner call ' || n, 'partner', %2$s) FROM generate_series(1, %1$s) n
                 """.formatted(MANY, limit.perTenant() ? "n::text" : "NULL"));
+    }
+
+    private static void leaveDeadShares(int tenants) throws SQLException {
+        stack.execute(
+                SYNC.formatted("'partner/rate/' || n", 1, tenants), SYNC.formatted("'partner/rate/' || n", 0, tenants));
     }
 
     private static void leaveExpiredStarts() throws SQLException {

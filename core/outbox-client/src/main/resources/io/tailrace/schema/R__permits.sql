@@ -88,11 +88,13 @@ END
 $sql$;
 
 -- The permits that an executor may use: its fair part, as far as the others do not hold it. Executors get equal parts up to their
--- need. If there is not one permit for each, those that have waited longest come first.
+-- need. If there is not one permit for each, those that have waited longest come first. "own" need not be stored yet.
 CREATE OR REPLACE FUNCTION ${schema}.deal_permits(own ${schema}.limit_share) RETURNS integer
     LANGUAGE plpgsql VOLATILE AS $sql$
 DECLARE
     counted_from timestamptz := clock_timestamp() - own.period_ms * interval '1 millisecond';
+    shares ${schema}.limit_share[] := own || ARRAY(SELECT s FROM ${schema}.limit_share s
+        WHERE s.subscription = own.subscription AND s.bucket = own.bucket AND s.executor <> own.executor);
     stock bigint;
     executors integer;
     in_need integer;
@@ -104,16 +106,14 @@ DECLARE
 BEGIN
     -- During a change of the configuration the lower number applies.
     SELECT min(s.capacity) FILTER (WHERE s.period_ms = own.period_ms), count(*), count(*) FILTER (WHERE s.need > 0), sum(s.held) - own.held
-        INTO stock, executors, in_need, held_by_others
-        FROM ${schema}.limit_share s WHERE s.subscription = own.subscription AND s.bucket = own.bucket;
+        INTO stock, executors, in_need, held_by_others FROM unnest(shares) s;
     IF own.period_ms > 0 THEN
         SELECT greatest(0, stock - coalesce(sum(s.starts), 0)) INTO stock
             FROM ${schema}.recent_starts(split_part(own.subscription, ' ', 1), own.bucket, counted_from) s;
     END IF;
     undealt := stock;
     FOR asking IN
-        SELECT s.executor, s.need FROM ${schema}.limit_share s
-            WHERE s.subscription = own.subscription AND s.bucket = own.bucket AND s.need > 0
+        SELECT s.executor, s.need FROM unnest(shares) s WHERE s.need > 0
             ORDER BY CASE WHEN stock >= in_need THEN s.need END, s.waiting_since, s.executor
     LOOP
         part := least(asking.need, ceil(undealt::numeric / in_need));
@@ -127,29 +127,33 @@ BEGIN
 END
 $sql$;
 
--- Stores what an executor reports of one bucket, and returns the permits that it may use. Writes nothing if nothing has changed.
+-- Stores what an executor reports of one bucket, and returns the permits that it may use. Writes the share once, and only if it has
+-- changed, because an old snapshot keeps every version.
 CREATE OR REPLACE FUNCTION ${schema}.borrow_permits(own ${schema}.limit_share) RETURNS integer
     LANGUAGE plpgsql VOLATILE AS $sql$
 DECLARE
-    -- waiting_since is computed from an age, and so differs a little in each call.
+    -- waiting_since is computed from an age, and so differs a little in each call. All executors must deal by the same value.
     jitter CONSTANT interval := interval '50 milliseconds';
+    stored ${schema}.limit_share;
     granted integer;
 BEGIN
     IF own.held = 0 AND own.want = 0 THEN
         DELETE FROM ${schema}.limit_share s WHERE (s.subscription, s.bucket, s.executor) = (own.subscription, own.bucket, own.executor);
         RETURN 0;
     END IF;
-    UPDATE ${schema}.limit_share s
-        SET held = own.held, need = own.need, want = own.want, waiting_since = own.waiting_since, short = own.short
-        WHERE (s.subscription, s.bucket, s.executor) = (own.subscription, own.bucket, own.executor)
-          AND ((s.held, s.need, s.want, s.short) <> (own.held, own.need, own.want, own.short)
-               OR s.waiting_since NOT BETWEEN own.waiting_since - jitter AND own.waiting_since + jitter);
-    IF NOT FOUND THEN
-        INSERT INTO ${schema}.limit_share SELECT (own).* ON CONFLICT DO NOTHING;
+    SELECT s.* INTO stored FROM ${schema}.limit_share s
+        WHERE (s.subscription, s.bucket, s.executor) = (own.subscription, own.bucket, own.executor);
+    IF stored.waiting_since BETWEEN own.waiting_since - jitter AND own.waiting_since + jitter THEN
+        own.waiting_since := stored.waiting_since;
     END IF;
     granted := ${schema}.deal_permits(own);
-    IF granted > own.held THEN
-        UPDATE ${schema}.limit_share s SET held = granted
+    own.held := greatest(own.held, granted);
+    IF stored.executor IS NULL THEN
+        INSERT INTO ${schema}.limit_share SELECT (own).*;
+    ELSIF (own.held, own.need, own.want, own.waiting_since, own.short)
+            <> (stored.held, stored.need, stored.want, stored.waiting_since, stored.short) THEN
+        UPDATE ${schema}.limit_share s
+            SET held = own.held, need = own.need, want = own.want, waiting_since = own.waiting_since, short = own.short
             WHERE (s.subscription, s.bucket, s.executor) = (own.subscription, own.bucket, own.executor);
     END IF;
     RETURN granted;
@@ -202,6 +206,10 @@ BEGIN
             coalesce(statement_timestamp() - ask.waited_ms * interval '1 millisecond', 'infinity'), ask.short)::${schema}.limit_share);
         RETURN NEXT;
     END LOOP;
+    -- This reads every version under the present key. An executor that is alone has nobody to give permits to.
+    IF NOT EXISTS (SELECT FROM ${schema}.limit_executor e WHERE e.subscription = p_subscription AND e.executor <> p_executor) THEN
+        RETURN;
+    END IF;
     RETURN QUERY SELECT s.bucket, NULL::integer FROM ${schema}.limit_share s WHERE s.subscription = shares GROUP BY s.bucket
         HAVING bool_or(s.executor = p_executor AND s.held > 0)
            AND (bool_or(s.executor <> p_executor AND s.need > s.held) OR sum(s.held) > min(s.capacity));
