@@ -154,8 +154,10 @@ CREATE OR REPLACE FUNCTION ${schema}.pending_commands(p_keys text[]) RETURNS uui
     LANGUAGE plpgsql VOLATILE SET search_path = pg_catalog, pg_temp SET jit = off SET enable_seqscan = off
     SET plan_cache_mode = force_generic_plan AS $sql$
 BEGIN
-    IF EXISTS (SELECT FROM pg_index i
-            WHERE i.indrelid = ${command_text}::regclass AND pg_get_expr(i.indexprs, i.indrelid) LIKE '%md5%dedup_key%') THEN
+    -- Printing the long expression of the SHA-256 index would cost half as much as inserting a command.
+    IF EXISTS (SELECT FROM pg_index i WHERE i.indrelid = ${command_text}::regclass AND i.indexprs IS NOT NULL
+            AND CASE WHEN i.indexrelid IS DISTINCT FROM to_regclass(quote_ident(${schema_text}) || '.tailrace_command_dedup_key')
+                THEN pg_get_expr(i.indexprs, i.indrelid) LIKE '%md5%dedup_key%' END) THEN
         RETURN ARRAY(SELECT (SELECT c.id FROM ${command} c
                 WHERE md5(c.dedup_key) = md5(k.key) AND c.status = 'PENDING' AND c.dedup_key IS NOT NULL LIMIT 1)
             FROM unnest(p_keys) k (key));
