@@ -97,12 +97,27 @@ BEGIN
 END
 $sql$;
 
--- Deletes old marks of complete_delivery, for a database in which no upkeep runs, and returns their number. Rows of executors have
--- a source, and stay. Ids are ordered by time, so the primary key meets the oldest rows first.
-CREATE OR REPLACE FUNCTION ${schema}.purge_inbox(subscription text, older_than interval, max_rows integer DEFAULT NULL) RETURNS bigint
-    LANGUAGE plpgsql VOLATILE SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $sql$
+-- The work of purge_inbox, whose search_path it uses. Ids are ordered by time, so the primary key meets the oldest rows first. Without
+-- statistics, the planner would read and sort all marks for each batch. The settings stand here, because the "db check" of earlier
+-- releases compares those of purge_inbox.
+CREATE OR REPLACE FUNCTION ${schema}.delete_old_marks(p_subscription text, p_before timestamptz, p_count integer) RETURNS bigint
+    LANGUAGE plpgsql VOLATILE SET jit = off SET enable_seqscan = off SET enable_sort = off AS $sql$
 DECLARE
     deleted bigint;
+BEGIN
+    DELETE FROM ${schema}.delivery d WHERE d.subscription = p_subscription AND d.event_id = ANY (ARRAY(
+        SELECT o.event_id FROM ${schema}.delivery o
+            WHERE o.subscription = p_subscription AND o.source IS NULL AND o.status = 'COMPLETED' AND o.completed_at < p_before
+            ORDER BY o.event_id LIMIT p_count));
+    GET DIAGNOSTICS deleted = ROW_COUNT;
+    RETURN deleted;
+END
+$sql$;
+
+-- Deletes old marks of complete_delivery, for a database in which no upkeep runs, and returns their number. Rows of executors have
+-- a source, and stay.
+CREATE OR REPLACE FUNCTION ${schema}.purge_inbox(subscription text, older_than interval, max_rows integer DEFAULT NULL) RETURNS bigint
+    LANGUAGE plpgsql VOLATILE SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $sql$
 BEGIN
     PERFORM ${schema}.require_inbox_access(purge_inbox.subscription);
     IF purge_inbox.subscription IS NULL OR (older_than >= interval '1 hour') IS NOT TRUE OR max_rows < 1 THEN
@@ -110,13 +125,7 @@ BEGIN
             MESSAGE = 'purge_inbox needs a subscription, an older_than of at least 1 hour, and a max_rows of at least 1 if one is given',
             HINT = 'A purged event is handled again if it arrives again, so choose more than the retention of its topic.';
     END IF;
-    DELETE FROM ${schema}.delivery d WHERE (d.subscription, d.event_id) IN (
-        SELECT o.subscription, o.event_id FROM ${schema}.delivery o
-            WHERE o.subscription = purge_inbox.subscription AND o.source IS NULL AND o.status = 'COMPLETED'
-                AND o.completed_at < now() - older_than
-            ORDER BY o.event_id LIMIT max_rows);
-    GET DIAGNOSTICS deleted = ROW_COUNT;
-    RETURN deleted;
+    RETURN ${schema}.delete_old_marks(purge_inbox.subscription, now() - older_than, max_rows);
 END
 $sql$;
 

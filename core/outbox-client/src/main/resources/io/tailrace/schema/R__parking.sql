@@ -129,7 +129,7 @@ $sql$;
 
 -- Wakes the first rows of one hold, and returns them. wake_held_events explains the two seconds.
 CREATE OR REPLACE FUNCTION ${schema}.wake_parked(p_subscription text, p_hold text, p_count integer)
-    RETURNS TABLE (id uuid, turn integer) LANGUAGE plpgsql VOLATILE AS $sql$
+    RETURNS TABLE (id uuid, turn integer) LANGUAGE plpgsql VOLATILE SET jit = off SET enable_sort = off AS $sql$
 BEGIN
     IF p_subscription = 'commands' THEN
         FOR id, turn IN
@@ -319,15 +319,21 @@ BEGIN
 END
 $sql$;
 
+-- The buckets of which an executor is short. All live shares have one key, so the planner would rather scan the table, with all the
+-- versions that an old snapshot keeps.
+CREATE OR REPLACE FUNCTION ${schema}.short_buckets(p_subscription text) RETURNS TABLE (bucket text)
+    LANGUAGE sql STABLE SET enable_seqscan = off AS $sql$
+    SELECT s.bucket FROM ${schema}.limit_share s WHERE s.subscription = ${schema}.share_key(p_subscription) AND s.short;
+$sql$;
+
 -- The limits for which rows wait now, with a row for each pattern. A name without a wildcard also gets patterns for its versions.
 -- tenant is null for all tenants, and empty for the rows without one.
 CREATE OR REPLACE FUNCTION ${schema}.binding_limits() RETURNS TABLE (subscription text, name text, pattern text, tenant text)
     LANGUAGE sql STABLE SECURITY DEFINER SET search_path = pg_catalog, pg_temp SET jit = off AS $sql$
     SELECT r.subscription, r.name, p.pattern || CASE WHEN digit = 0 THEN '' ELSE '.v' || digit::text || '*' END, bound.tenant
         FROM ${schema}.limit_rule r, LATERAL (
-            SELECT substring(s.bucket FROM '^[^/]*/[^/]*/(.*)$') AS tenant FROM ${schema}.limit_share s
-                WHERE s.subscription = ${schema}.share_key(r.subscription) AND split_part(s.bucket, '/', 1) = r.name AND s.short
-                  AND r.confirmed_at > now() - interval '70 seconds'
+            SELECT substring(s.bucket FROM '^[^/]*/[^/]*/(.*)$') AS tenant FROM ${schema}.short_buckets(r.subscription) s
+                WHERE split_part(s.bucket, '/', 1) = r.name AND r.confirmed_at > now() - interval '70 seconds'
             UNION
             SELECT substring(b.scope FROM '^[^/]*/(.*)$') FROM ${schema}.limit_backlog b
                 WHERE b.subscription = r.subscription AND b.limit_name = r.name) bound,

@@ -168,13 +168,15 @@ CREATE OR REPLACE FUNCTION ${schema}.expire_breakers(p_subscription text) RETURN
             FOR UPDATE SKIP LOCKED);
 $sql$;
 
--- The first hold after p_hold that a row has, or the very first if p_hold is empty. Index: (hold, place).
-CREATE OR REPLACE FUNCTION ${schema}.hold_after(p_subscription text, p_hold text) RETURNS text LANGUAGE plpgsql VOLATILE AS $sql$
+-- The first hold after p_hold that a row has, or the very first if p_hold is empty. For min(), the planner reads all held rows if its
+-- statistics know of few. Index: (hold, place).
+CREATE OR REPLACE FUNCTION ${schema}.hold_after(p_subscription text, p_hold text) RETURNS text
+    LANGUAGE plpgsql VOLATILE SET enable_sort = off AS $sql$
 BEGIN
     IF p_subscription = 'commands' THEN
-        RETURN (SELECT min(c.hold) FROM ${command} c WHERE c.hold > p_hold);
+        RETURN (SELECT c.hold FROM ${command} c WHERE c.hold > p_hold ORDER BY c.hold LIMIT 1);
     END IF;
-    RETURN (SELECT min(d.hold) FROM ${schema}.delivery d WHERE d.subscription = p_subscription AND d.hold > p_hold);
+    RETURN (SELECT d.hold FROM ${schema}.delivery d WHERE d.subscription = p_subscription AND d.hold > p_hold ORDER BY d.hold LIMIT 1);
 END
 $sql$;
 

@@ -128,6 +128,7 @@ public final class SubscriptionStartTable {
      * @param after the result of the previous step; empty to begin
      */
     public Step skipInOutbox(List<Start> of, String source, Optional<UUID> after) throws SQLException {
+        IndexPlans.force(connection);
         // Of events that share an id, the newest decides, because the inbox row would stand for all of them.
         String sql = """
                 WITH part AS (SELECT id FROM %1$s WHERE id %3$s ? ORDER BY id LIMIT %4$d)

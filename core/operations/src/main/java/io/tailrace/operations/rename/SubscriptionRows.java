@@ -2,6 +2,7 @@ package io.tailrace.operations.rename;
 
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.record.PauseKind;
+import io.tailrace.postgres.IndexPlans;
 import io.tailrace.postgres.Sql;
 import io.tailrace.postgres.SubscriptionStartTable;
 import java.sql.Connection;
@@ -101,6 +102,7 @@ final class SubscriptionRows {
      * @param progress takes the number of inbox rows so far
      */
     void handOverTo(String successor, LongConsumer progress) throws SQLException {
+        IndexPlans.force(connection);
         long rows = 0;
         for (Optional<Batch> batch = copy(successor, ">=", new UUID(0, 0));
                 batch.isPresent();

@@ -13,6 +13,7 @@ import io.tailrace.operations.TimeWindow;
 import io.tailrace.operations.command.StateSql;
 import io.tailrace.operations.trace.Gaps;
 import io.tailrace.operations.trace.RowTracer;
+import io.tailrace.postgres.IndexPlans;
 import io.tailrace.postgres.Sql;
 import java.sql.Connection;
 import java.sql.ResultSet;
@@ -148,10 +149,10 @@ final class TableSearch {
         gaps.attempt(
                 source,
                 () -> database.read("searching the " + kind, connection -> {
-                    // Statistics seldom know the newest ids, and a generic plan knows no range at all.
+                    // A generic plan knows no range of ids.
                     Sql.run(
                             connection,
-                            "SET LOCAL enable_seqscan = off; SET LOCAL jit = off; SET LOCAL plan_cache_mode = force_custom_plan");
+                            "SELECT set_config('plan_cache_mode', 'force_custom_plan', true), " + IndexPlans.SETTINGS);
                     return work.apply(connection);
                 }));
     }

@@ -17,6 +17,7 @@ import io.tailrace.operations.command.LimitView;
 import io.tailrace.operations.command.Runs;
 import io.tailrace.operations.command.StateSql;
 import io.tailrace.operations.progress.KafkaProgress;
+import io.tailrace.postgres.IndexPlans;
 import io.tailrace.postgres.Sql;
 import io.tailrace.postgres.format.HeadersColumn;
 import io.tailrace.postgres.outbox.OutboxReader;
@@ -212,7 +213,7 @@ final class TableRows {
     private synchronized <T> T read(String operation, OperatorDatabase.SqlCallback<T> work) {
         return database.read(operation, connection -> {
             // Statistics from before a backlog would make the planner read all of it for each key.
-            Sql.run(connection, "SET LOCAL enable_seqscan = off; SET LOCAL enable_sort = off; SET LOCAL jit = off");
+            IndexPlans.force(connection);
             return work.apply(connection);
         });
     }

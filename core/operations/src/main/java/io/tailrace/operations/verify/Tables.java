@@ -6,6 +6,7 @@ import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.PauseKind;
 import io.tailrace.operations.TimeIds;
+import io.tailrace.postgres.IndexPlans;
 import io.tailrace.postgres.Sql;
 import io.tailrace.postgres.StandbyNames;
 import io.tailrace.postgres.moved.MovedTableCheck;
@@ -50,10 +51,9 @@ final class Tables {
              WHERE i.indrelid = ?::regclass AND a.attname = 'id' AND i.indisvalid AND i.indpred IS NULL
                AND pg_index_column_has_property(i.indexrelid, 1, 'orderable')""";
 
-    /** Statistics lag behind a burst of rows, and the planner would then read a whole table for a list of ids. */
-    private static final String SETTINGS = """
-            SELECT set_config('row_security', 'off', true), set_config('enable_seqscan', 'off', true),
-                   set_config('jit', 'off', true), set_config('max_parallel_workers_per_gather', '0', true)""";
+    private static final String SETTINGS =
+            "SELECT set_config('row_security', 'off', true), set_config('max_parallel_workers_per_gather', '0', true), "
+                    + IndexPlans.SETTINGS;
 
     private static final String INSERTED = """
             coalesce((SELECT max(d.inserted_at) FROM %s d WHERE d.id = r.id AND d.occurred_at = r.occurred_at), r.occurred_at)""";

@@ -20,6 +20,7 @@ import io.tailrace.operations.TableFixture;
 import io.tailrace.operations.TimeWindow;
 import io.tailrace.operations.replay.DeadLetterAdmin;
 import io.tailrace.operations.trace.RowTracer;
+import io.tailrace.testkit.ReadCounts;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import java.sql.SQLException;
@@ -254,6 +255,25 @@ class RowSearchTest {
                 .singleElement()
                 .asString()
                 .contains(change.equals("SELECT 1") ? "Search a shorter time" : "The whole table must be read");
+    }
+
+    /** One pass finds the slices, and one reads them. */
+    @ParameterizedTest
+    @ValueSource(ints = {25_000, 250_000})
+    @Tag("long")
+    void readsEachRowAtMostTwiceWithoutStatistics(int rows) throws SQLException {
+        commands(
+                "id, command_name",
+                "SELECT id_at(n * interval '10 ms', n), 'mail' FROM generate_series(1, %s) n".formatted(rows));
+
+        long reads = ReadCounts.during(
+                stack,
+                "tailrace.internal_command",
+                () -> assertThat(search().list(named("none", Optional.empty()), LAST_DAY, 1)
+                                .gaps())
+                        .isEmpty());
+
+        assertThat(reads).isLessThan(2L * rows + 100);
     }
 
     @Test
