@@ -6,6 +6,7 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.executor.handler.CommandRejected;
 import io.tailrace.executor.handler.EventHandler;
+import io.tailrace.executor.handler.ExternalHandler;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.handler.Result;
 import io.tailrace.testkit.AbsentStandby;
@@ -14,6 +15,8 @@ import io.tailrace.testkit.Stack;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -49,6 +52,53 @@ class UnconfirmedCommitTest {
             }
             shop.awaitAllCommitted();
             assertThat(shop.effects(id)).isEqualTo(name.equals("ship") ? 1 : 0);
+        }
+    }
+
+    @Test
+    @Tag("long")
+    void externalHandlerRunsOnlyWithALeaseThatTheStandbyHas(Stack stack) throws Exception {
+        try (ExecutorFixture shop = ExecutorFixture.open(stack)) {
+            AtomicInteger calls = new AtomicInteger();
+            shop.executor(ExternalHandler.of("call", Object.class, (payload, command) -> {
+                calls.incrementAndGet();
+                return Result.success();
+            }));
+            UUID id = shop.insert("call", "k");
+            try (AbsentStandby standby = new AbsentStandby(stack)) {
+                shop.redeliver(id, "call", "k", 0, "1:0");
+
+                standby.endWait(COMMANDS, "pg_cancel_backend");
+                shop.awaitUntil(() -> standby.isAwaited(COMMANDS));
+                assertThat(calls).hasValue(0);
+            }
+            assertThat(shop.awaitStatus(id, "COMPLETED")).containsEntry("attempts", "0");
+            assertThat(calls).hasValue(1);
+        }
+    }
+
+    @Test
+    @Tag("long")
+    void externalSuccessIsReportedOnlyAfterTheStandbyHasIt(Stack stack) throws Exception {
+        try (ExecutorFixture shop = ExecutorFixture.open(stack)) {
+            AtomicInteger calls = new AtomicInteger();
+            CountDownLatch mayReturn = new CountDownLatch(1);
+            shop.executor(ExternalHandler.of("call", Object.class, (payload, command) -> {
+                calls.incrementAndGet();
+                mayReturn.await();
+                return Result.success();
+            }));
+            shop.sendDue("call", "k");
+            shop.awaitUntil(() -> calls.get() > 0);
+            try (AbsentStandby standby = new AbsentStandby(stack)) {
+                mayReturn.countDown();
+
+                standby.endWait(COMMANDS, "pg_cancel_backend");
+                shop.awaitUntil(() -> standby.isAwaited(COMMANDS) || shop.allCommitted());
+                assertThat(shop.allCommitted()).isFalse();
+            }
+            shop.awaitAllCommitted();
+            assertThat(calls).hasValue(1);
         }
     }
 
