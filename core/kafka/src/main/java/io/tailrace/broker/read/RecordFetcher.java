@@ -7,7 +7,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
@@ -60,16 +59,6 @@ public final class RecordFetcher implements AutoCloseable {
      */
     public static RecordFetcher impatient(KafkaConfig kafka, String topic) {
         return new RecordFetcher(kafka, topic, true);
-    }
-
-    /**
-     * Fetches the record at an offset.
-     *
-     * @return empty if the topic has no committed record there
-     * @throws KafkaException if Kafka is unreachable
-     */
-    public Optional<ConsumerRecord<byte[], byte[]>> fetch(int partition, long offset) {
-        return fetch(partition, new TreeSet<>(List.of(offset))).stream().findFirst();
     }
 
     /**

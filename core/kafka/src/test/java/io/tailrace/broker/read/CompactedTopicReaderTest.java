@@ -10,6 +10,7 @@ import io.tailrace.testkit.Stack;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeSet;
@@ -75,9 +76,12 @@ class CompactedTopicReaderTest {
             assertThat(records.fetch(0, new TreeSet<>(offsets.values())))
                     .extracting(record -> new String(record.value(), StandardCharsets.UTF_8))
                     .containsExactly("value-9", "value-19", "value-29");
-            assertThat(records.fetch(0, 0)).as("an aborted record").isEmpty();
-            assertThat(records.fetch(0, 1_000)).as("past the end").isEmpty();
-            assertThat(records.fetch(7, 0)).as("no such partition").isEmpty();
+            assertThat(records.fetch(0, new TreeSet<>(List.of(0L, 1_000L))))
+                    .as("an aborted record, and an offset past the end")
+                    .isEmpty();
+            assertThat(records.fetch(7, new TreeSet<>(List.of(0L))))
+                    .as("no such partition")
+                    .isEmpty();
         }
     }
 

@@ -11,8 +11,10 @@ import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeSet;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.errors.TimeoutException;
@@ -50,7 +52,7 @@ class RecordFetcherTest {
         KafkaConfig kafka = new KafkaConfig(stack.bootstrapServers(), Map.of());
         String unknown = stack.namespace() + ".unknown";
         try (RecordFetcher fetcher = new RecordFetcher(kafka, unknown)) {
-            assertThat(fetcher.fetch(0, 0)).isEmpty();
+            assertThat(fetcher.fetch(0, new TreeSet<>(List.of(0L)))).isEmpty();
         }
         assertThatThrownBy(() -> fetchImpatiently(kafka, unknown, 0)).isInstanceOf(TimeoutException.class);
     }
@@ -58,7 +60,7 @@ class RecordFetcherTest {
     private static Optional<ConsumerRecord<byte[], byte[]>> fetchImpatiently(
             KafkaConfig kafka, String topic, long offset) {
         try (RecordFetcher fetcher = RecordFetcher.impatient(kafka, topic)) {
-            return fetcher.fetch(0, offset);
+            return fetcher.fetch(0, new TreeSet<>(List.of(offset))).stream().findFirst();
         }
     }
 }
