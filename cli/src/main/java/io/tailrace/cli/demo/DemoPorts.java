@@ -10,16 +10,16 @@ final class DemoPorts {
 
     private static final int ANY_FREE = 0;
 
-    @Option(names = "--postgres-port", paramLabel = "<port>", description = "PostgreSQL's port (default: a free one).")
+    @Option(names = "--postgres-port", paramLabel = "<port>", description = "PostgreSQL's port (default: a free port).")
     private @Nullable Integer postgres;
 
-    @Option(names = "--kafka-port", paramLabel = "<port>", description = "Kafka's port (default: a free one).")
+    @Option(names = "--kafka-port", paramLabel = "<port>", description = "Kafka's port (default: a free port).")
     private @Nullable Integer kafka;
 
     @Option(
             names = "--console-port",
             paramLabel = "<port>",
-            description = "The console's port (default: 9480). While it is in use, the console takes a free one.")
+            description = "The console's port (default: 9480). If the port is in use, the console picks a free port.")
     private @Nullable Integer console;
 
     void requireValid() {

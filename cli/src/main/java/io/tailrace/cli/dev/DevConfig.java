@@ -109,7 +109,7 @@ public final class DevConfig {
     static String initialYaml(int postgres, int kafka, int http, String state) {
         return """
                 # Written by `tailrace dev` at its first start, with ports that were free; change it as you like.
-                # List all keys with: tailrace config reference
+                # List all settings with: tailrace config reference
                 namespace: dev
                 source:
                   host: 127.0.0.1

@@ -12,28 +12,28 @@ final class DevPorts {
     @Option(
             names = "--postgres-port",
             paramLabel = "<port>",
-            description = "PostgreSQL's port (default: " + DevConfig.POSTGRES_PORT + ", or else a free one).")
+            description = "PostgreSQL's port (default: " + DevConfig.POSTGRES_PORT + ", or a free port if that is in use).")
     @Nullable
     Integer postgres;
 
     @Option(
             names = "--kafka-port",
             paramLabel = "<port>",
-            description = "Kafka's port (default: " + DevConfig.KAFKA_PORT + ", or else a free one).")
+            description = "Kafka's port (default: " + DevConfig.KAFKA_PORT + ", or a free port if that is in use).")
     @Nullable
     Integer kafka;
 
     @Option(
             names = "--http-port",
             paramLabel = "<port>",
-            description = "The port for metrics and health (default: " + DevConfig.HTTP_PORT + ", or else a free one).")
+            description = "The port for metrics and health (default: " + DevConfig.HTTP_PORT + ", or a free port if that is in use).")
     @Nullable
     Integer http;
 
     @Option(
             names = "--console-port",
             paramLabel = "<port>",
-            description = "The console's port (default: 9480). While it is in use, the console takes a free one.")
+            description = "The console's port (default: 9480). If the port is in use, the console picks a free port.")
     @Nullable
     Integer console;
 

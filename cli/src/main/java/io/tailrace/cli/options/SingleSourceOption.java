@@ -17,7 +17,8 @@ public final class SingleSourceOption extends ConfigOption {
     @Option(
             names = "--source",
             paramLabel = "<name>",
-            description = "The source, if there are several: its configured name, which defaults to its database.")
+            description = "The name of the source, if there are several. A source's name defaults to the name"
++ " of its database.")
     private @Nullable String name;
 
     @Override

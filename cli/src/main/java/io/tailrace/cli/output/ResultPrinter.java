@@ -58,7 +58,7 @@ public final class ResultPrinter {
             names = {"-o", "--output"},
             paramLabel = "<form>",
             defaultValue = "table",
-            description = "The form of the result: table (default), or json for scripts.")
+            description = "The output format: table (default), or json for scripts.")
     @SuppressWarnings("NullAway.Init") // by picocli
     private OutputFormat form;
 

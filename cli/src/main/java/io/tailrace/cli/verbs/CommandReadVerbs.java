@@ -59,8 +59,9 @@ final class CommandReadVerbs {
             name = "count",
             description = {
                 "Count commands by state.",
-                "pending is the sum of the states from due to paused. Each limit for which commands wait gets a further line.",
-                "In JSON, the counts are in the field states. The numbers beside it are sums of several states."
+                "The pending count is the sum of the states from due to paused. Each limit for which"
++ " commands wait gets a further line.",
+                "In JSON, the counts are in the field states. The other numeric fields are sums of several states."
             },
             footer = {"  tailrace commands count --name 'billing.*'"})
     static final class CountVerb extends Verb.OnOneSource {
@@ -107,7 +108,7 @@ final class CommandReadVerbs {
 
     @Command(
             name = "names",
-            description = "Count pending commands by name, and show how long the oldest due one has waited.",
+            description = "Count pending commands by name, and show how long the oldest due command has waited.",
             footer = {"  tailrace commands names"})
     static final class NamesVerb extends Verb.OnOneSource {
 

@@ -54,7 +54,7 @@ public final class CommandsVerbs extends Verb.Group {
         @Parameters(paramLabel = "<id>", arity = "1..*", description = "The command ids.")
         private List<UUID> ids;
 
-        @Option(names = "--dry-run", description = "Roll the change back, and print would-be-ok or the obstacle.")
+        @Option(names = "--dry-run", description = "Change nothing. Print would-be-ok, or why the change would fail.")
         private boolean dryRun;
 
         @Mixin

@@ -23,7 +23,9 @@ import picocli.CommandLine.Parameters;
         name = "show",
         description = {
             "Print the effective configuration, without secrets.",
-            "Says where each value that is not in the file comes from. Loads the handler jars, and reads this shell's variables. Asks no server, so it does not know what a start fits to the cluster."
+            "Says where each value that is not in the file comes from. Loads the handler jars, and reads"
++ " this shell's variables. Connects to no server, so it does not show the values that are"
++ " adjusted to the Kafka cluster at startup."
         },
         footer = {"  tailrace config show", "  tailrace config show executor.retry"})
 final class ConfigShowVerb extends Verb.WithOutput {
@@ -31,7 +33,7 @@ final class ConfigShowVerb extends Verb.WithOutput {
     @Mixin
     private final ConfigOption config = new ConfigOption();
 
-    @Parameters(paramLabel = "<text>", arity = "0..1", description = "Only the keys that contain this text.")
+    @Parameters(paramLabel = "<text>", arity = "0..1", description = "Only the settings that contain this text.")
     private String wanted = "";
 
     @Override
@@ -41,7 +43,7 @@ final class ConfigShowVerb extends Verb.WithOutput {
                 .toList();
         if (settings.isEmpty()) {
             throw new UsageError(
-                    "no key of %s contains '%s'; omit the text to see all keys".formatted(config.file(), wanted));
+                    "no setting of %s contains '%s'; omit the text to see all settings".formatted(config.file(), wanted));
         }
         if (output.isJson()) {
             output.printJson(settings.stream().map(ConfigShowVerb::json).toList());

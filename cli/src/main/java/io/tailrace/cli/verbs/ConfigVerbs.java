@@ -30,7 +30,7 @@ import picocli.CommandLine.Parameters;
 /** The {@code config} verbs, which validate and show a configuration, and print the reference of its keys. */
 @Command(
         name = "config",
-        description = "Check or show the configuration, or print what it needs.",
+        description = "Check or show the configuration, or print setup scripts for it.",
         subcommands = {
             ConfigVerbs.CheckVerb.class,
             ConfigShowVerb.class,
@@ -130,7 +130,7 @@ public final class ConfigVerbs extends Verb.Group {
 
     @Command(
             name = "reference",
-            description = "Print every key with its form, range, default and meaning, as Markdown.")
+            description = "Print every setting with its type, range, default and meaning, as Markdown.")
     static final class ReferenceVerb extends Verb {
 
         @Override

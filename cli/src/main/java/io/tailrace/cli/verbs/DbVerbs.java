@@ -42,7 +42,7 @@ import picocli.CommandLine.Option;
 /** The {@code db} verbs, which install and check the tables, functions, publication and replication slot. */
 @Command(
         name = "db",
-        description = "Install and check tables, functions, publication and slot.",
+        description = "Install and check tables, functions, publication and replication slot.",
         subcommands = {
             DbVerbs.MigrateVerb.class,
             DbVerbs.ScriptVerb.class,
@@ -168,7 +168,8 @@ public final class DbVerbs extends Verb.Group {
             name = "script",
             description = {
                 "Print the SQL that `db migrate` runs on an empty database, for psql. Opens no connections.",
-                "With --only tables, it is one statement for your migrations, which also upgrades, and needs no configuration."
+                "With --only tables, prints a single statement for your own migration tool, and needs no"
++ " configuration. That statement also upgrades existing tables."
             },
             footer = {
                 "  tailrace db script --only tables > tailrace.sql",
@@ -291,8 +292,9 @@ public final class DbVerbs extends Verb.Group {
                 names = "--only",
                 paramLabel = "<part>",
                 description =
-                        "Leave out publication and slot. With tables, all tables and functions, as tests need them. "
-                                + "With inbox, only the objects that a consumer's own database needs.")
+                        "Leave out the publication and the replication slot. `tables` covers all tables"
++ " and functions, which is enough for tests. `inbox` covers only the objects that a"
++ " consumer's own database needs.")
         private @Nullable SchemaPart only;
 
         @Option(

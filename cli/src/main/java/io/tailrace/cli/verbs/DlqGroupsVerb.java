@@ -23,8 +23,9 @@ import picocli.CommandLine.Mixin;
         name = "groups",
         description = {
             "Count dead letters by cause.",
-            "A group shares a name, reason and root cause, apart from ids and numbers. --error selects by the error id.",
-            "TENANTS has the three tenants with the most rows in the group, and JSON has all."
+            "The dead letters of a group have the same name, reason and root cause, ignoring ids and"
++ " numbers in the error. Pass a group's error id to --error to select its dead letters.",
+            "TENANTS has the three tenants with the most rows in the group. The JSON output lists all tenants."
         },
         footer = {"  tailrace dlq groups --since 2h", "  tailrace dlq groups --tenant north"})
 final class DlqGroupsVerb extends Verb.WithOutput {

@@ -53,7 +53,7 @@ final class DlqShowVerb extends Verb.WithOutput {
 
     @Parameters(
             paramLabel = "<row id>",
-            description = "The row id. Where several rows share an id, the letter id that `dlq list` prints.")
+            description = "The row id. If several rows share an id, give the letter id that `dlq list` prints.")
     @SuppressWarnings("NullAway.Init") // by picocli
     private String rowId;
 

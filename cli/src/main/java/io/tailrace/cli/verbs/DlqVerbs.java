@@ -34,7 +34,7 @@ import picocli.CommandLine.Parameters;
 /** The {@code dlq} verbs, which list, show, replay, skip and discard dead letters. */
 @Command(
         name = "dlq",
-        description = "List, show, replay, skip and discard dead letters.",
+        description = "Inspect the dead letter queue, and replay, skip or discard rows.",
         subcommands = {
             DlqListVerb.class,
             DlqGroupsVerb.class,
@@ -77,13 +77,14 @@ public final class DlqVerbs extends Verb.Group {
 
         @Option(
                 names = "--strict",
-                description = "Keep a dead letter if newer rows of its key have been delivered or run.")
+                description = "Do not replay a dead letter if newer rows of its key have been delivered or run.")
         private boolean strict;
 
         @Option(
                 names = "--steps",
                 description =
-                        "Replay 1, 10, 100, then 500 at a time. Wait for each step's results, and halt if a row fails again.")
+                        "Replay in steps of 1, 10, 100 and then 500 rows. Wait for each step's results,"
++ " and halt if a row fails again.")
         private boolean steps;
 
         @Override
@@ -177,7 +178,8 @@ public final class DlqVerbs extends Verb.Group {
         @Parameters(
                 paramLabel = "<row id>",
                 arity = "0..*",
-                description = "Row ids; letter ids where several rows share an id. Optional with a filter.")
+                description = "The row ids. If several rows share an id, give the letter id that `dlq list`"
++ " prints. Optional with a filter.")
         List<String> rowIds = List.of();
 
         @Mixin

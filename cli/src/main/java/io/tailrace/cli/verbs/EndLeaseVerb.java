@@ -25,10 +25,11 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "end-lease",
         description = {
-            "Free a key whose executor was killed.",
-            "Ends the lease of an external handler or webhook on a command or event now, as if it had run out. That uses an"
-                    + " attempt, and the holder can no longer store its result. The verb cannot tell whether the work still"
-                    + " goes on, so check that first. Exits with 1 if a row has no lease."
+            "Unblock an ordering key whose executor was killed.",
+            "Ends the lease of an external handler or webhook on a command or event now, as if the lease"
++ " had expired. This counts as a failed attempt, and the executor that held the lease can no"
++ " longer store its result. The verb cannot tell whether the work is still running, so check"
++ " that first. Exits with 1 if a row has no lease."
         },
         footer = {"  tailrace end-lease 0190b7a0-0000-7000-8000-000000000001 --why 'worker-3 ran out of memory'"})
 @SuppressWarnings("NullAway.Init") // by picocli
@@ -40,7 +41,7 @@ public final class EndLeaseVerb extends Verb.OnOneSource {
     @Option(
             names = "--channel",
             paramLabel = "<channel>",
-            description = "commands, or a subscription. Needed only if a row is leased in several.")
+            description = "commands, or a subscription. Needed only if a row is leased in several channels.")
     private @Nullable String channel;
 
     @Option(names = "--dry-run", description = "Show the leases without ending them.")

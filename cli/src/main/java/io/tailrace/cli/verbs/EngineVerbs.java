@@ -34,7 +34,8 @@ public final class EngineVerbs extends Verb.Group {
     @Command(
             name = "check",
             description = {
-                "Report problems of slot, position, publication or server that would prevent an engine start,",
+                "Report problems with the replication slot, position, publication or server that would"
++ " keep the engine from starting,",
                 "and tables from `db move-in` that are not published.",
                 "Changes nothing, and is safe while an engine runs."
             })
@@ -64,7 +65,8 @@ public final class EngineVerbs extends Verb.Group {
     @Command(
             name = "recover",
             description = {
-                "Repair slot and position after an engine refused to start because rows may not have been captured.",
+                "Repair the replication slot and the stored position after an engine refused to start"
++ " because rows may not have been captured.",
                 "First stop all engines of the slot, unless they already refuse to start.",
                 "Safe to interrupt and repeat: no row is published twice."
             },

@@ -48,7 +48,7 @@ public final class EraseVerb extends Verb.WithOutput {
     @Option(
             names = "--key",
             paramLabel = "<key>",
-            description = "The rows with this ordering key. If several tenants have it, --tenant is required.")
+            description = "The rows with this ordering key. If several tenants use the key, --tenant is required.")
     private @Nullable String key;
 
     @Option(
@@ -63,7 +63,7 @@ public final class EraseVerb extends Verb.WithOutput {
 
     @Option(
             names = "--deliver-blocked",
-            description = "Accept that the router delivers the events that wait behind an erased dead letter.")
+            description = "Allow the router to deliver the events that wait behind an erased dead letter.")
     private boolean deliversBlocked;
 
     @Option(

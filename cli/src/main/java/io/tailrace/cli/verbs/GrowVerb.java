@@ -29,7 +29,7 @@ import picocli.CommandLine.Option;
         description = {
             "Raise the partition count of Tailrace's own topics. Waiting, scheduled and dead rows keep their order.",
             "First stop the engines, let the routers catch up, and stop all other parts. Applications may go on inserting.",
-            "Safe to interrupt and repeat. The parts refuse to start until it has ended."
+            "Safe to interrupt and repeat. The parts refuse to start until this verb has finished."
         },
         footer = {
             "  tailrace topics grow --to 12 --dry-run    count the new partitions, and list what is in the way",
@@ -48,10 +48,10 @@ final class GrowVerb extends Verb.WithOutput {
             names = "--to",
             required = true,
             paramLabel = "<count>",
-            description = "The new count, which must be a multiple of the present one.")
+            description = "The new count, which must be a multiple of the current count.")
     private int to;
 
-    @Option(names = "--dry-run", description = "Change nothing. It may be used while the parts run.")
+    @Option(names = "--dry-run", description = "Change nothing. Safe to use while the parts run.")
     private boolean dryRun;
 
     @Option(

@@ -20,7 +20,7 @@ import picocli.CommandLine.Option;
 @Command(
         name = "history",
         description = {
-            "Tell what happened: rows, failures and incidents.",
+            "Show past row counts, failures and incidents.",
             "Covers the last 24 hours unless you choose a time, and at most 8 days. Exits with 1 if nothing was recorded."
         },
         footer = {"  tailrace history --since 8h", "  tailrace history --since 7d --name billing.charge"})

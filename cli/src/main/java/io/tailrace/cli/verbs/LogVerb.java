@@ -19,7 +19,7 @@ import picocli.CommandLine.Option;
 @Command(
         name = "log",
         description = {
-            "List who did what, newest first.",
+            "List the audit log of operators' actions, newest first.",
             "Covers the console and the command line.",
             "Omits `db` verbs, direct SQL, and actions taken while Kafka was unreachable."
         },
@@ -40,7 +40,7 @@ public final class LogVerb extends Verb.WithOutput {
     @Mixin
     private final TimeWindowOptions windowOptions = new TimeWindowOptions();
 
-    @Option(names = "--text", paramLabel = "<text>", description = "Only entries with this text, in any case.")
+    @Option(names = "--text", paramLabel = "<text>", description = "Only entries with this text. Ignores case.")
     private String text = "";
 
     @Option(

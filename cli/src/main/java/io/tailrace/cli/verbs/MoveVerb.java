@@ -49,7 +49,7 @@ final class MoveVerb extends Verb.WithOutput {
             description = "The configuration file with the old cluster.")
     private Path from;
 
-    @Option(names = "--dry-run", description = "List what would refuse the move, and change nothing.")
+    @Option(names = "--dry-run", description = "List what would prevent the move, and change nothing.")
     private boolean dryRun;
 
     @Option(names = "--abort", description = "Give up an interrupted move, so that the parts run on the old cluster.")

@@ -63,7 +63,7 @@ final class MovedTableVerbs {
         @Option(
                 names = "--replaces",
                 paramLabel = "<table>",
-                description = "The moved table whose place and options this table takes.")
+                description = "The `db move-in` table that this table replaces. Its options are carried over.")
         private @Nullable String replaces;
 
         @Override

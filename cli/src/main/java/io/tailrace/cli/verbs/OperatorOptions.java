@@ -10,13 +10,13 @@ class OperatorOptions {
     @Option(
             names = "--by",
             paramLabel = "<name>",
-            description = "Who acts, for the record of this action (default: the user of this process).")
+            description = "The operator's name to record with this action (default: the user of this process).")
     String by = System.getProperty("user.name", "");
 
     /** Adds {@code --why}. */
     static final class WithReason extends OperatorOptions {
 
-        @Option(names = "--why", paramLabel = "<text>", description = "Why you act, for the record of this action.")
+        @Option(names = "--why", paramLabel = "<text>", description = "The reason to record with this action.")
         String why = "";
 
         Replay.OperatorRequest toRequest(boolean dryRun) {

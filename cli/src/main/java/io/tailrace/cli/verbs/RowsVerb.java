@@ -24,7 +24,8 @@ import picocli.CommandLine.Option;
         name = "rows",
         description = {
             "List events and commands, finished or not, newest first.",
-            "Looks back a day unless --since is given. Events of emit have no row; trace finds them."
+            "Covers the last 24 hours unless --since is given. Events written with emit are in no table;"
++ " use `trace` to find them."
         },
         footer = {
             "  tailrace rows --name 'sales.*' --tenant north --since 02:00",
@@ -86,7 +87,7 @@ public final class RowsVerb extends Verb.WithOutput {
     @Option(
             names = "--after",
             paramLabel = "<cursor>",
-            description = "Go on where an earlier call has ended, which printed this cursor.")
+            description = "Show the next page, using the cursor printed with the previous page.")
     private @Nullable String after;
 
     @Override

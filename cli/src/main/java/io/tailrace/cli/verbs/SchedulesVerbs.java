@@ -130,7 +130,7 @@ public final class SchedulesVerbs extends Verb.Group {
 
     @Command(
             name = "resume",
-            description = "Resume a paused schedule. The times of the pause are not made up.",
+            description = "Resume a paused schedule. Runs that were due during the pause are skipped.",
             footer = {"  tailrace schedules resume report"})
     static final class ResumeVerb extends ChangeVerb {
 
@@ -144,7 +144,8 @@ public final class SchedulesVerbs extends Verb.Group {
             name = "run-now",
             description = {
                 "Insert a schedule's command once more, even if the schedule is paused.",
-                "Its regular times stay. Fails while an earlier command is pending, unless the schedule allows overlap."
+                "The regular runs are not affected. Fails while an earlier command is pending, unless the"
++ " schedule allows overlap."
             },
             footer = {"  tailrace schedules run-now report"})
     static final class RunNowVerb extends ChangeVerb {

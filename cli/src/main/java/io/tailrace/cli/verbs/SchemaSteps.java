@@ -32,8 +32,9 @@ final class SchemaSteps {
     @Option(
             names = "--unsigned-messages",
             paramLabel = "<policy>",
-            description = "accept or refuse WAL messages that applications write with pg_logical_emit_message. "
-                    + "A new installation refuses them; an upgraded one accepts them until you refuse.")
+            description = "accept or refuse WAL messages that applications write with pg_logical_emit_message."
++ " A new installation refuses them; an upgraded installation accepts them until you"
++ " choose refuse.")
     private @Nullable Unsigned unsigned;
 
     /** @throws UsageError if a step needs tables outside the scope */

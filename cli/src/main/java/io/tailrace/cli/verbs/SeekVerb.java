@@ -27,8 +27,9 @@ import picocli.CommandLine.TypeConversionException;
 @Command(
         name = "seek",
         description = {
-            "Set where the topics of another service are received from.",
-            "Also ends their refusal. Works before the first start, and while executors run."
+            "Set the position from which the receiver reads another service's topics.",
+            "Also resumes topics that the receiver refused to read. Works before the first start, and"
++ " while executors run."
         },
         footer = {
             "  tailrace subscriptions seek shop --to earliest --dry-run",
@@ -61,7 +62,7 @@ final class SeekVerb extends Verb.OnOneSource {
                     + " They may take effect twice, and after newer events.")
     private boolean acceptsRepeats;
 
-    @Option(names = "--topic", paramLabel = "<topic>", description = "Only this topic (default: all of the inbound).")
+    @Option(names = "--topic", paramLabel = "<topic>", description = "Only this topic (default: all topics of the inbound).")
     private @Nullable String topic;
 
     @Option(names = "--dry-run", description = "Show the new positions; nothing is written.")

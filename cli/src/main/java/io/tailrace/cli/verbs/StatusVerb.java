@@ -46,11 +46,12 @@ import picocli.CommandLine.Mixin;
 /** The {@code status} verb, which prints the verdict and then the figures of slots, commands and dead letters. */
 @Command(
         name = "status",
-        description = "Say whether all is well, and what to do if not.",
+        description = "Check whether Tailrace is healthy, and show what to do if not.",
         footer = {
             "",
             "Reads PostgreSQL and Kafka directly, so it works while Tailrace is down. Unreadable values are \"unknown\".",
-            "Exits with 1 if a value cannot be read, an engine would refuse to start, or a moved table is not published.",
+            "Exits with 1 if a value cannot be read, an engine would refuse to start, or a `db move-in`"
++ " table is not published.",
             "The verdict does not change the exit code. Scripts find it in .verdict.level of -o json."
         })
 public final class StatusVerb extends Verb.WithOutput {

@@ -20,15 +20,16 @@ final class TimeWindowOptions {
             paramLabel = "<time>",
             converter = TimeCheck.class,
             description =
-                    "Only at or after this time: an age (1h30m, 7d), 02:00, yesterday, 2030-01-31 02:00, or a timestamp from a log."
-                            + " It is in the terminal's zone unless it names one. A date alone is at 00:00 UTC.")
+                    "Only at or after this time: an age (1h30m, 7d), 02:00, yesterday, 2030-01-31 02:00,"
++ " or a timestamp from a log. A time without a zone is in the terminal's time zone. A"
++ " date alone means 00:00 UTC.")
     private @Nullable String since;
 
     @Option(
             names = "--until",
             paramLabel = "<time>",
             converter = TimeCheck.class,
-            description = "Only before this time, in the forms of --since.")
+            description = "Only before this time, in the same formats as --since.")
     private @Nullable String until;
 
     /** Fixed, so that an age means the same for each channel. */

@@ -31,9 +31,10 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "trace",
         description = {
-            "Tell the story of a key or an id, and what is stuck.",
-            "Shows the matching events and commands with all that they caused. Looks back a day unless --since is given; a row id is found at any age."
-                    + " Exits with 1 if nothing is found, or if the text is no row id and a server cannot be read."
+            "Show what happened to an ordering key or id, and what is stuck.",
+            "Shows the matching events and commands and all rows that they caused. Searches the last 24"
++ " hours unless --since is given; a row id is found at any age. Exits with 1 if nothing is"
++ " found. A search for anything but a row id also exits with 1 if a server cannot be read."
         },
         footer = {
             "  tailrace trace customer-4711 --since 7d",
@@ -59,7 +60,8 @@ public final class TraceVerb extends Verb.WithOutput {
 
     @Option(
             names = "--payload",
-            description = "For a row id, also print payload, all headers and whole errors, without secrets.")
+            description = "For a row id, also print the payload, all headers and the full errors, with secrets"
++ " redacted.")
     private boolean payload;
 
     @Override

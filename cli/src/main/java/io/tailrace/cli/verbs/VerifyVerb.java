@@ -44,8 +44,9 @@ import picocli.CommandLine.Option;
 @Command(
         name = "verify",
         description = {
-            "Compare the tables with the topics, and name the rows that are missing or doubled.",
-            "Safe while the parts run. Exits with 1 if a row is wrong, else with 3 if it could not look everywhere."
+            "Compare the tables with the topics, and list missing or duplicated rows.",
+            "Safe while the parts run. Exits with 1 if a row is wrong, and otherwise with 3 if the check"
++ " was incomplete."
         },
         footer = {
             "  tailrace verify --since 1h",
@@ -89,7 +90,8 @@ public final class VerifyVerb extends Verb.WithOutput {
 
     @Option(
             names = "--scan",
-            description = "Read whole tables for uncaptured rows that no index finds, not only 256 MiB of each.")
+            description = "Scan whole tables for uncaptured rows that no index finds. By default, only 256 MiB"
++ " of each table are scanned.")
     private boolean scan;
 
     @Option(
@@ -98,7 +100,7 @@ public final class VerifyVerb extends Verb.WithOutput {
             description = "A further destination to search for events without an audit record; may be repeated.")
     private List<String> alsoTopics = List.of();
 
-    @Option(names = "--resend", description = "Deliver the events that a destination lacks again, under their own ids.")
+    @Option(names = "--resend", description = "Resend the events that are missing from a destination, with their original ids.")
     private boolean resend;
 
     @Option(

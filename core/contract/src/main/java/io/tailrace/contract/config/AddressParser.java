@@ -17,7 +17,8 @@ import java.util.regex.Pattern;
 final class AddressParser {
 
     static final String URL_NOT_ALLOWED =
-            "must not be a URL or connection string; use the keys host, port, database, user, password and sslmode";
+            "must not be a URL or connection string; use the settings host, port, database, user,"
++ " password and sslmode";
 
     static final ValueType<String> DATABASE_HOST =
             new ValueType<>(KeyDefinition.Kind.TEXT, "text", text -> parseHost(text, URL_NOT_ALLOWED), text -> text);
@@ -47,7 +48,7 @@ final class AddressParser {
             throw new InvalidValueException(urlError);
         }
         if (ENDS_IN_PORT.matcher(host).matches()) {
-            throw new InvalidValueException("ends in a port; write the host alone, and the number under the key port");
+            throw new InvalidValueException("ends in a port; write the host alone, and put the number in the setting port");
         }
         return host;
     }

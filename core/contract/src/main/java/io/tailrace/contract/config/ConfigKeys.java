@@ -34,50 +34,52 @@ public final class ConfigKeys {
     private static final String AFTER_TIMEOUT = "dead, after `missing-handler-timeout`";
 
     private static final String ATTEMPTS_DESCRIPTION =
-            "The row becomes a dead letter when this many attempts have failed. More attempts outlast a longer"
-                    + " fault, but the row blocks its key meanwhile.";
+            "The row becomes a dead letter when this many attempts have failed. With more attempts, a row"
++ " survives a longer fault, but blocks its ordering key for longer.";
     private static final String ROUTER_ATTEMPTS_DESCRIPTION =
-            "The router tries an event without a route twice, or with 1 only once. Values above 2 change"
-                    + " nothing, because an event waits for an unavailable destination without limit.";
+            "How often the router tries an event that has no route. Values above 2 act"
+                    + " like 2. An event whose destination is unavailable uses no attempts, and waits without limit.";
 
     static final ConfigKey<String> NAMESPACE = required(
             "namespace",
             ValueType.TEXT,
-            ("Starts the names of topics and groups, and is part of those of slots, so that installations can"
-                            + " share servers. Use 1 to %d characters of a-z, 0-9, `_` and `-`, beginning with a letter. It"
-                            + " cannot be changed later.")
+            ("The prefix of the names of topics and consumer groups, and a part of the names of"
++ " replication slots, so that installations can share servers. Use 1 to %d characters"
++ " of a-z, 0-9, `_` and `-`, beginning with a letter. The namespace cannot be changed"
++ " later.")
                     .formatted(Namespace.MAX_LENGTH));
 
     static final ConfigKey<String> SOURCE_NAME = optional(
             "source.name",
             ValueType.TEXT,
             "the database",
-            ("Names this database in its slot, publication and groups, and in the header `ce_source`. Use 1 to"
-                            + " %d letters, digits, `_`, `-` and `.`. It cannot be changed later, so set it to the old name if"
-                            + " you rename the database.")
+            ("Identifies this database in the names of its replication slot, publication and"
++ " consumer groups, and in the header `ce_source`. Use 1 to %d letters, digits, `_`,"
++ " `-` and `.`. The name cannot be changed later. If you rename the database, set the"
++ " old name here.")
                     .formatted(SourceConfig.MAX_NAME_LENGTH));
     static final ConfigKey<String> SOURCE_HOST = add(ConfigKey.of(
                     "source.host",
                     AddressParser.DATABASE_HOST,
                     "localhost",
                     "The name or address of the PostgreSQL server. The engine needs a direct connection, while the"
-                            + " other parts may go through a pooler.")
+                            + " other parts may go through a connection pooler.")
             .unless(FROM_POOL));
     static final ConfigKey<Integer> SOURCE_PORT =
-            add(ConfigKey.of("source.port", ValueType.NUMBER.between(1, 65_535), 5432, "The port of that server.")
+            add(ConfigKey.of("source.port", ValueType.NUMBER.between(1, 65_535), 5432, "The port of the PostgreSQL server.")
                     .unless(FROM_POOL));
     static final ConfigKey<String> SOURCE_DATABASE = required(
             "source.database",
             AddressParser.DATABASE,
-            "The database that holds Tailrace's tables. It must be the one with your application's data, so"
+            "The database that holds Tailrace's tables. Your application's data must be in the same database, so"
                     + " that one transaction can write both.");
     static final ConfigKey<String> SOURCE_USER = required(
             "source.user", ValueType.TEXT, "The role with which this process logs in. Handlers run as this role too.");
     static final ConfigKey<String> SOURCE_PASSWORD = secret(
             "source.password",
             ValueType.TEXT,
-            "The role's password. Write `${file:/path}` to keep it out of this file. Each login reads that"
-                    + " path again, so a rotation needs no restart.");
+            "The role's password. Write `${file:/path}` to keep the password out of the configuration."
++ " Each login reads the file again, so rotating the password needs no restart.");
     static final ConfigKey<String> SOURCE_SSL_MODE = add(ConfigKey.of(
                     "source.sslmode",
                     ValueType.oneOf(List.of("disable", "allow", "prefer", "require", "verify-ca", "verify-full")),
@@ -90,28 +92,28 @@ public final class ConfigKeys {
                     "source.sslrootcert",
                     ValueType.TEXT,
                     "",
-                    "The authorities that may sign the server's certificate: a PEM file, or `system` for those of the"
-                            + " JVM."),
+                    "The certificate authorities (CAs) that may sign the server's certificate: a PEM"
++ " file, or `system` for the JVM's truststore."),
             key(
                     "source.sslcert",
                     ValueType.TEXT,
                     "",
                     "The PEM file with the client's certificate, if the server asks for one."),
-            key("source.sslkey", ValueType.TEXT, "", "The file with the private key of that certificate."),
+            key("source.sslkey", ValueType.TEXT, "", "The file with the private key of the client's certificate."),
             secret(
                     "source.sslpassword",
                     ValueType.TEXT,
-                    "The password that opens `sslkey`, if that file is encrypted."));
+                    "The password of the `sslkey` file, if the file is encrypted."));
     static final ConfigKey<String> SOURCE_PROPERTIES = secret(
             "source.properties.*",
             ValueType.TEXT,
-            "Further properties for the JDBC driver, for example for Kerberos. Those that would change"
+            "Further properties for the JDBC driver, for example for Kerberos. Properties that would change"
                     + " transactions, sockets or results are refused. The values are never printed.");
     static final ConfigKey<String> SOURCE_SCHEMA = key(
             "source.tables.schema",
             ValueType.TEXT,
             TableNames.DEFAULT.schema(),
-            "The schema that holds Tailrace's tables and functions. Choose it, and the two names below,"
+            "The schema that holds Tailrace's tables and functions. Choose the schema and the table names"
                     + " before the first migration.");
     static final ConfigKey<String> SOURCE_OUTBOX = key(
             "source.tables.outbox",
@@ -148,110 +150,119 @@ public final class ConfigKeys {
     static final ConfigKey<String> KAFKA_PROPERTIES = secret(
             "kafka.properties.*",
             ValueType.TEXT,
-            "Further properties for Kafka's clients and for Kafka Streams, such as those for TLS and SASL."
-                    + " Those that would break a guarantee are refused. The values are never printed.");
+            "Further properties for Kafka's clients and for Kafka Streams, for example for TLS and SASL."
+                    + " Properties that would break a delivery guarantee are refused. The values are never printed.");
 
     static final ConfigKey<Integer> PARTITIONS = add(ConfigKey.of(
                     "topics.partitions",
                     ValueType.NUMBER.between(1, 1000),
                     3,
-                    "The number of partitions of the topics that carry rows. Routers and executors share their work"
-                            + " by partition, so it limits how many of them can be busy. Only `topics grow` can"
-                            + " raise it later. New destinations get the stated number, or else at least 12.")
+                    "The number of partitions of the topics that carry rows. Routers and executors share"
++ " their work by partition, so this number limits how many of them can work in"
++ " parallel. Only `topics grow` can raise the number later. New destination topics get"
++ " the same number if you set it, and otherwise at least 12 partitions.")
             .unless("the namespace exists with another count"));
     static final ConfigKey<Integer> REPLICATION = add(ConfigKey.of(
                     "topics.replication",
                     ValueType.NUMBER.between(1, 32),
                     3,
-                    "How many brokers hold a copy of each new topic. Lower it only for a cluster with fewer brokers.")
+                    "The replication factor: how many brokers hold a replica of each new topic. Lower it"
++ " only for a cluster with fewer brokers.")
             .unless("the cluster has a single node, which gets 1"));
     static final ConfigKey<Integer> MIN_INSYNC_REPLICAS = add(ConfigKey.of(
                     "topics.min-insync-replicas",
                     ValueType.NUMBER.between(1, 32),
                     2,
-                    "How many copies must be in sync for a write to succeed, at most `topics.replication`. If both"
-                            + " are equal, one stopped broker makes writes wait. With 1, the loss of one broker can lose rows.")
+                    "Kafka's `min.insync.replicas`: how many replicas must be in sync for a write to"
++ " succeed. The value must not exceed `topics.replication`. If the two are equal,"
++ " writes wait while any broker with a replica is down. With 1, the loss of one broker"
++ " can lose rows.")
             .unless("topics have only one copy"));
     static final ConfigKey<Boolean> AUTO_CREATE = key(
             "topics.auto-create",
             ValueType.BOOLEAN,
             true,
             "Whether Tailrace creates missing topics, including destinations. Turn it off if another tool"
-                    + " manages your topics. A start then prints the commands that create the missing internal ones.");
++ " manages your topics. At startup, Tailrace then prints the commands that create the missing"
++ " internal topics.");
     static final ConfigKey<Long> MAX_MESSAGE_BYTES = key(
             "topics.max-message-bytes",
             ValueType.SIZE.between(64L << 10, 64L << 20),
             1L << 20,
-            "The maximum message size of a record, with its key and headers. A larger event becomes a dead letter."
-                    + " Topics whose records gain headers, such as retry, redelivery and dead letter topics, take 64KiB"
-                    + " more.");
+            "The maximum size of a Kafka message, including its record key and headers. A larger event"
++ " becomes a dead letter. Topics whose records gain headers, such as retry, redelivery and dead"
++ " letter topics, accept 64KiB more.");
     static final ConfigKey<Duration> RAW_RETENTION = key(
             "topics.raw-retention",
             ValueType.DURATION.between(Duration.ofDays(14), Duration.ofDays(3650)),
             Duration.ofDays(30),
-            "How long the raw topics keep their records, as do the commands topic, the audit feed and the"
-                    + " destinations that Tailrace creates. It limits how far a recovery or rerun can look back, so keep"
-                    + " it at least as long as `retention.done`. A longer time costs disk on the brokers.");
+            "The retention time of the raw topics, the commands topic, the audit feed and the"
++ " destinations that Tailrace creates. A recovery or rerun can look back only this far, so keep"
++ " the time at least as long as `retention.done`. A longer time needs more disk space on the"
++ " brokers.");
     static final ConfigKey<Boolean> HISTORY = key(
             "topics.history",
             ValueType.BOOLEAN,
             true,
             "Whether the parts record counts and incidents in a topic, for `tailrace history` and the console's"
-                    + " charts and rates. Rows flow the same without it.");
+                    + " charts and rates. Turning the history off does not affect the delivery of rows.");
 
     static final ConfigKey<OutboxMode> OUTBOX_MODE = key(
             "outbox.mode",
             ValueType.oneOf(OutboxMode.class),
             OutboxConfig.DEFAULT.mode(),
-            "How handlers, and the client of an application that embeds Tailrace, write events. `table`"
-                    + " inserts a row. `message` writes only to the WAL, which leaves nothing to vacuum, but also"
-                    + " nothing to query, or to recover after losing the slot. The engine carries both forms in either"
-                    + " mode.");
+            "How events are written by handlers, and by the client of an application that embeds"
++ " Tailrace. `table` inserts a row. `message` writes only to the WAL. That leaves nothing to"
++ " vacuum, but you cannot query the events, or recover them if the replication slot is lost."
++ " The engine captures both forms in either mode.");
 
     static final ConfigKey<Duration> POLL_INTERVAL = optional(
             "engine.poll-interval",
             ValueType.DURATION.between(Duration.ofMillis(1), Duration.ofSeconds(5)),
             "adapts to the load",
-            "How long the engine waits for more rows before it sends a batch that is not full. Without it, the"
-                    + " engine sends a row at once, and pauses after each commit for as long as its commits"
-                    + " warrant. Set it only to have fewer Kafka transactions, at the cost of latency.");
+            "How long the engine waits for more rows before it sends a batch that is not full. By"
++ " default, the engine sends a row at once, and adapts the pause after each Kafka commit to how"
++ " long its commits take. Set an interval only to have fewer Kafka transactions, at the cost of"
++ " latency.");
     static final ConfigKey<Integer> MAX_BATCH_SIZE = key(
             "engine.max-batch-size",
             ValueType.NUMBER.between(1, 100_000),
             2048,
-            "The most rows in one batch, which the engine commits in one Kafka transaction. Larger batches"
-                    + " need fewer commits for a backlog, but more memory.");
+            "The maximum number of rows in a batch. The engine commits each batch in one Kafka"
++ " transaction. Larger batches need fewer commits for a backlog, but more memory.");
     static final ConfigKey<Integer> MAX_QUEUE_SIZE = key(
             "engine.max-queue-size",
             ValueType.NUMBER.between(2, 1_000_000),
             8192,
-            "The most rows that the engine reads ahead while it writes a batch. It must exceed"
+            "The maximum number of rows that the engine reads ahead while it writes a batch. The value must exceed"
                     + " `engine.max-batch-size`.");
     static final ConfigKey<Long> MAX_QUEUE_BYTES = key(
             "engine.max-queue-bytes",
             ValueType.SIZE.between(1L << 20, 1L << 34),
             64L << 20,
-            "The most bytes that the engine reads ahead. It bounds the heap that large payloads take.");
+            "The maximum number of bytes that the engine reads ahead. This limits how much heap large"
++ " payloads can use.");
     static final ConfigKey<Duration> HEARTBEAT_INTERVAL = key(
             "engine.heartbeat-interval",
             ValueType.DURATION.between(Duration.ofMillis(100), Duration.ofMinutes(5)),
             Duration.ofSeconds(5),
-            "How often the engine writes a heartbeat to the WAL. Heartbeats advance the slot while the tables"
-                    + " are idle, so that PostgreSQL can drop old WAL. They also show that capture works, so a longer"
-                    + " interval delays the report of a stalled engine.");
+            "How often the engine writes a heartbeat to the WAL. Heartbeats advance the replication slot"
++ " while the tables are idle, so that PostgreSQL can drop old WAL. Heartbeats also show that"
++ " change data capture works, so a longer interval delays the report of a stalled engine.");
     static final ConfigKey<Duration> ENGINE_STOP_TIMEOUT = key(
             "engine.stop-timeout",
             ValueType.DURATION.between(Duration.ofSeconds(1), Duration.ofSeconds(9)),
             Duration.ofSeconds(5),
-            "How long the engine waits for Debezium, which reads the WAL, to stop. After that, the whole"
-                    + " process exits with status 70 in order to free the slot.");
+            "How long the engine waits for embedded Debezium to stop. If Debezium has not stopped by then, the whole"
+                    + " process exits with status 70 to free the replication slot.");
 
     static final ConfigKey<Default> ROUTES_DEFAULT = key(
             "router.routes.default",
             ValueType.oneOf(Default.class),
             Default.CONTEXT,
-            "Where events go that match no rule. `context` sends them to `<namespace>.events.<first"
-                    + " segment>`. `none` makes them dead letters, so that no topic is used unless a rule says so.");
+            "What happens to events that match no routing rule. `context` sends them to"
++ " `<namespace>.events.<first segment>`. `none` sends them to the dead letter queue, so that"
++ " events reach only the topics that a rule names.");
     static final ConfigKey<Boolean> ROUTES_AUDIT = key(
             "router.routes.audit",
             ValueType.BOOLEAN,
@@ -262,9 +273,10 @@ public final class ConfigKeys {
             "router.routes.on-dead-letter",
             ValueType.oneOf(OnDeadLetter.class),
             OnDeadLetter.CONTINUE,
-            "What happens to the later rows of a key when one becomes a dead letter. With `continue` they go"
-                    + " on. With `halt-key` they wait for an operator, which suits work such as a ledger, where no row"
-                    + " may overtake a failed one.");
+            "What happens to the later rows of an ordering key when a row goes to the dead letter queue."
++ " With `continue`, the later rows proceed. With `halt-key`, they wait until an operator"
++ " replays, skips or discards the dead letter. Use `halt-key` where no row may overtake a"
++ " failed row, as in a ledger.");
     static final ConfigKey<String> RULE_PATTERN = required(
             "router.routes.rules[].pattern",
             ValueType.TEXT,
@@ -274,21 +286,21 @@ public final class ConfigKeys {
             "router.routes.rules[].topic",
             ValueType.TEXT,
             "the default route",
-            "The topic to which these events go. It may contain `{context}` for the first segment of the"
-                    + " name, `{name}` and `{version}`.");
+            "The topic to which these events go. The topic may contain the placeholders `{name}`,"
++ " `{version}` and `{context}`, which is the first segment of the event's name.");
     static final ConfigKey<String> RULE_LEGACY_TOPIC = key(
             "router.routes.rules[].legacy-topic",
             ValueType.TEXT,
             "",
-            "A second topic that gets the same events in the same transaction, for use while consumers move"
-                    + " to a new one. If either topic is down, the events wait.");
+            "A second topic that gets the same events in the same transaction, for use while consumers migrate"
+                    + " to a new topic. If either topic is down, the events wait.");
     static final ConfigKey<PartitionKey> RULE_PARTITION_KEY = key(
             "router.routes.rules[].partition-key",
             ValueType.PARTITION_KEY,
             PartitionKey.ORDERING_KEY,
-            "What becomes the record's key at the destination, and so chooses its partition. With anything"
-                    + " but the ordering key, consumers see events in order only among equal values. An event that lacks"
-                    + " the value keeps its usual key.");
+            "Which value becomes the Kafka record key at the destination, and so chooses the partition."
++ " With any value but the ordering key, order is guaranteed only among events with the same"
++ " value. An event that lacks the value keeps its usual record key.");
     static final RetryKeys RULE_RETRY = retry(
             "router.routes.rules[].retry", RetryPolicy.EVENTS, ROUTER_ATTEMPTS_DESCRIPTION, "as in `router.retry`");
     static final ConfigKey<OnDeadLetter> RULE_ON_DEAD_LETTER = add(ROUTES_ON_DEAD_LETTER
@@ -311,9 +323,10 @@ public final class ConfigKeys {
             "router.commit-interval",
             ValueType.DURATION.between(Duration.ofMillis(1), Duration.ofSeconds(30)),
             "adapts to the load",
-            "The least time between two commits of the router. Consumers see events only after a commit."
-                    + " Without it, the router commits what the engine has committed, and pauses for as long as"
-                    + " its commits warrant. Behind a backlog, the router extends it to as much as 200 ms.");
+            "The minimum time between two commits of the router. Consumers see events only after a"
++ " commit. By default, the router commits as soon as it has routed what the engine committed,"
++ " and adapts the pause between commits to how long its commits take. While it works through a"
++ " backlog, the router extends the interval to as much as 200 ms.");
     static final ConfigKey<Integer> THREADS = key(
             "router.threads",
             ValueType.NUMBER.between(1, 64),
@@ -324,14 +337,16 @@ public final class ConfigKeys {
             "router.state-directory",
             ValueType.TEXT,
             ".tailrace/state",
-            "Where the router keeps its local copy of scheduled and waiting rows. Each router needs its own."
-                    + " Put it on a disk that survives a restart, or the router must first rebuild it from Kafka.");
+            "The directory of the Kafka Streams state store, which is the router's local copy of"
++ " scheduled and waiting rows. Each router needs its own directory. Use a disk that survives a"
++ " restart, or the router must first rebuild the store from Kafka.");
     static final ConfigKey<String> INSTANCE_ID = add(ConfigKey.of(
                     "router.instance-id",
                     ValueType.TEXT,
                     "${HOSTNAME:-tailrace-1}",
-                    "Identifies this router in its consumer group. Give each router its own, and keep it across"
-                            + " restarts, so that a router that has crashed need not wait for its old session to expire.")
+                    "Identifies this router in its consumer group. Give each router its own id, and keep"
++ " the id across restarts, so that a router that has crashed need not wait for its old"
++ " session to expire.")
             .describing("the variable `HOSTNAME`, else tailrace-1"));
     static final ConfigKey<Boolean> STREAMS_ERROR_HEADERS = key(
             "router.streams-error-headers",
@@ -344,9 +359,10 @@ public final class ConfigKeys {
                     "executor.workers",
                     ValueType.NUMBER.between(1, 1000),
                     8,
-                    "How many command handlers run at the same time for each source, apart from spare and external workers."
-                            + " Each worker needs a database connection."
-                            + " More workers do not speed up a single key, because its commands run one at a time.")
+                    "How many command handlers run at the same time for each source, not counting spare"
++ " workers and the workers of external handlers. Each worker needs a database"
++ " connection. More workers do not speed up a single key, because its commands run one"
++ " at a time.")
             .unless("Spring's DataSource has too few connections"));
     static final RetryKeys EXECUTOR_RETRY = retry("executor.retry", RetryPolicy.COMMANDS, ATTEMPTS_DESCRIPTION, null);
     static final RetryKeys RETRY_BY_NAME = retry(
@@ -365,9 +381,9 @@ public final class ConfigKeys {
             "executor.handler-timeout",
             ValueType.DURATION.between(Duration.ofMillis(100), Duration.ofSeconds(270)),
             Duration.ofSeconds(60),
-            "How long a handler of a command or an event may run. It is then interrupted and rolled back,"
-                    + " which uses an attempt. A handler keeps a transaction open, so use an external handler for long"
-                    + " work.");
+            "How long a handler of a command or an event may run. A handler that runs longer is"
++ " interrupted and its transaction is rolled back, which counts as a failed attempt. A handler"
++ " keeps a transaction open, so use an external handler for long work.");
     static final ConfigKey<MissingHandler> ON_MISSING_HANDLER = add(ConfigKey.of(
                     "executor.on-missing-handler",
                     ValueType.oneOf(MissingHandler.class),
@@ -379,49 +395,52 @@ public final class ConfigKeys {
             "executor.missing-handler-timeout",
             ValueType.DURATION.between(Duration.ZERO, Duration.ofDays(3650)),
             "7d, or 0s if `on-missing-handler` is set",
-            "How long the rows of a name wait for a handler before they become dead letters. The wait covers"
-                    + " restarts and late deployments. Its end keeps a misspelt name from blocking keys for ever.");
+            "How long rows whose name has no handler wait before they become dead letters. The wait"
++ " covers restarts and late deployments. The timeout keeps a misspelt name from blocking"
++ " ordering keys for ever.");
     static final ConfigKey<String> SWITCHED_OFF = key(
             "executor.switched-off.*",
             ValueType.TEXT,
             "",
-            "Keeps this process from running the commands of a name or pattern. They wait for an executor"
-                    + " that runs them, without using attempts. The value is the reason that operators see.");
+            "Keeps this process from running the commands of a name or pattern. The commands wait for"
++ " another executor, without using attempts. The value is the reason that operators see.");
     static final ConfigKey<Duration> EXECUTOR_STOP_TIMEOUT = add(ConfigKey.of(
                     "executor.stop-timeout",
                     ValueType.DURATION.between(Duration.ZERO, Duration.ofMinutes(5)),
                     Duration.ofSeconds(3),
-                    "How long a shutdown waits for running handlers. The rest are interrupted, and run again later."
-                            + " If you raise it, also give the process more time before your supervisor kills it.")
+                    "How long a graceful shutdown waits for running handlers. Handlers that have not"
++ " finished by then are interrupted, and their rows run again later. If you raise the"
++ " timeout, also give the process more time before your supervisor kills it.")
             .unless("Spring's timeout for a shutdown phase decides it"));
     static final ConfigKey<Duration> EXTERNAL_LEASE = key(
             "executor.external-lease",
             ValueType.DURATION.between(Duration.ofSeconds(1), Duration.ofHours(1)),
             ExecutorConfig.EXTERNAL_LEASE,
-            "How long the claim of an external handler or webhook lasts unless it is renewed, which happens"
-                    + " after each third of this time. If an executor dies, the command's key waits until the lease"
-                    + " expires. A shorter lease is lost more easily, and the effect is then repeated. A webhook's"
-                    + " lease lasts at least until its request has timed out.");
+            "How long the lease of an external handler or webhook on a row lasts. The executor renews the"
++ " lease each time that a third of this time has passed. If an executor dies, the row's"
++ " ordering key waits until the lease expires. A shorter lease is lost more easily, and the row"
++ " then runs again. A webhook's lease lasts at least until its request has timed out.");
     static final ConfigKey<String> WEBHOOK_URL = add(new ConfigKey<>(
             "executor.webhooks.*.url",
             ValueType.TEXT,
             null,
             null,
             true,
-            "The http or https URL to which each payload is posted. It is never printed, because it may contain a"
-                    + " token."));
+            "The http or https URL to which each payload is posted. The URL is never printed, because it"
++ " may contain a token."));
     static final ConfigKey<Duration> WEBHOOK_TIMEOUT = key(
             "executor.webhooks.*.timeout",
             ValueType.DURATION.between(Duration.ofMillis(100), Duration.ofHours(1)),
             Duration.ofSeconds(10),
-            "How long a healthy request takes at most. After that, the endpoint counts as overloaded, and the request"
-                    + " gets one more minute, or six times the timeout if that is less. Then it uses an attempt.");
+            "The longest time that a healthy endpoint takes to answer. After this time, the endpoint"
++ " counts as overloaded, but the request gets a grace period of one minute, or six times the"
++ " timeout if that is less. A request that is still unanswered then counts as a failed attempt.");
     static final ConfigKey<Duration> WEBHOOK_CONNECT_TIMEOUT = key(
             "executor.webhooks.*.connect-timeout",
             ValueType.DURATION.between(Duration.ofMillis(100), Duration.ofMinutes(1)),
             Duration.ofSeconds(5),
-            "How long to wait for a connection. Without one, the endpoint counts as unavailable, and the"
-                    + " row waits without using an attempt.");
+            "How long to wait for a connection. If no connection is made in this time, the endpoint"
++ " counts as unavailable, and the row waits without using an attempt.");
     static final ConfigKey<Duration> WEBHOOK_RETRY_AFTER = key(
             "executor.webhooks.*.retry-after",
             ValueType.DURATION.between(Duration.ofMillis(100), Duration.ofHours(1)),
@@ -432,7 +451,7 @@ public final class ConfigKeys {
             ValueType.BOOLEAN,
             false,
             "Whether the endpoint may have a private, loopback or other address that is not public. Turn it"
-                    + " on for a service in your own network, or its rows wait.");
+                    + " on for a service in your own network. Otherwise the rows for such an endpoint wait.");
     static final ConfigKey<String> WEBHOOK_HEADERS = secret(
             "executor.webhooks.*.headers.*",
             ValueType.TEXT,
@@ -440,21 +459,23 @@ public final class ConfigKeys {
     static final ConfigKey<String> WEBHOOK_SECRET = secret(
             "executor.webhooks.*.secret",
             ValueType.TEXT,
-            "Signs each request as Standard Webhooks specifies. It is `whsec_` followed by 24 to 64 random bytes in"
-                    + " base64. To rotate it, give up to three, separated by spaces or lines; each of them signs. A"
-                    + " secret in a `${file:…}` is read again every ten seconds.");
+            "The secret with which each request is signed, as Standard Webhooks specifies. A secret is"
++ " `whsec_` followed by 24 to 64 random bytes in base64. To rotate secrets, give up to three,"
++ " separated by spaces or line breaks. Each request then has a signature for each secret. A"
++ " secret in a `${file:…}` is read again every ten seconds.");
     static final ConfigKey<Boolean> WEBHOOK_SEND_ORIGIN = optional(
             "executor.webhooks.*.send-origin",
             ValueType.BOOLEAN,
             "that of `allow-private`",
-            "Whether a request tells the row's tenant, user, roles, cause, key and own headers. Leave it off for an"
-                    + " endpoint that belongs to somebody else.");
+            "Whether a request carries the row's tenant, user, roles, cause, ordering key and application"
++ " headers. Leave it off for a third party's endpoint.");
     static final ConfigKey<ServerErrors> WEBHOOK_SERVER_ERRORS = key(
             "executor.webhooks.*.server-errors",
             ValueType.oneOf(ServerErrors.class),
             ServerErrors.FAIL,
-            "What HTTP 500 and similar answers mean. With `fail` the job has run and failed, and uses an attempt."
-                    + " With `wait` the row waits as for 502, which suits an endpoint that answers 500 while it is down.");
+            "How HTTP 500 and similar responses are treated. With `fail`, the request counts as a failed"
++ " attempt. With `wait`, the row waits without using an attempt, as after HTTP 502. Use `wait`"
++ " for an endpoint that answers 500 while it is down.");
 
     static final ConfigKey<String> SUBSCRIPTION_EVENTS = optional(
             "subscriptions.*.events",
@@ -465,14 +486,15 @@ public final class ConfigKeys {
                     "subscriptions.*.from",
                     ValueType.oneOf(From.class),
                     From.EARLIEST,
-                    "Where a subscription starts that has never run. `earliest` handles every event that its topics"
-                            + " still hold, and `latest` only those that come afterwards.")
+                    "Where a new subscription starts to read, like Kafka's `auto.offset.reset`. With"
++ " `earliest`, the subscription handles every event that its topics still hold. With"
++ " `latest`, it handles only the events that arrive after its first start.")
             .unless(DECLARED_BY_HANDLER));
     static final ConfigKey<Integer> SUBSCRIPTION_WORKERS = add(ConfigKey.of(
                     "subscriptions.*.workers",
                     ValueType.NUMBER.between(1, 1000),
                     4,
-                    "How many handlers of this subscription run at the same time for each source, apart from spare"
+                    "How many handlers of this subscription run at the same time for each source, not counting spare"
                             + " workers. Each worker needs a"
                             + " database connection.")
             .unless("a handler declares it, or Spring's DataSource has too few connections"));
@@ -493,8 +515,8 @@ public final class ConfigKeys {
             "subscriptions.*.switched-off.*",
             ValueType.TEXT,
             "",
-            "Keeps this process from handling the events of a name or pattern. They wait for an executor that"
-                    + " handles them, without using attempts. The value is the reason that operators see.");
+            "Keeps this process from handling the events of a name or pattern. The events wait for"
++ " another executor, without using attempts. The value is the reason that operators see.");
 
     static {
         // A subscription's webhook has the keys of a command's. The reader finds either by its last segment.
@@ -512,15 +534,16 @@ public final class ConfigKeys {
             "inbound.*.event-name",
             ValueType.TEXT,
             "{ce_type}",
-            "A template for the name that an event gets here. Each `{header}` stands for the value of that header, as in"
-                    + " `sales.{eventType}`. A record that lacks the header becomes a dead letter, unless you write"
-                    + " `{header:default}`.");
+            "A template for the name that a received event gets in this service. Each `{header}` stands"
++ " for the value of that header, as in `sales.{eventType}`. A record that lacks the header"
++ " becomes a dead letter, unless you write `{header:default}`.");
     static final ConfigKey<String> INBOUND_EVENT_ID = optional(
             "inbound.*.event-id",
             ValueType.TEXT,
             "the sender's id and the content",
-            "A template for what identifies an event, such as `{MessageId}`. A later record with the same id is"
-                    + " dropped, whatever it holds. With `position`, no record is dropped as a repeat.");
+            "A template for the id by which received events are deduplicated, such as `{MessageId}`. A"
++ " later record with the same id is dropped, even if its content differs. With `position`, no"
++ " record is dropped as a duplicate.");
     static final ConfigKey<String> INBOUND_KEY = optional(
             "inbound.*.key",
             ValueType.TEXT,
@@ -537,13 +560,14 @@ public final class ConfigKeys {
             "inbound.*.encoding",
             ValueType.oneOf(InboundConfig.Encoding.class),
             InboundConfig.Encoding.PLAIN,
-            "With `registry`, every value is decoded to JSON with its schema from the registry. A Tailrace sender"
-                    + " does not need this, because it labels the records that it has encoded.");
+            "With `registry`, every value is decoded to JSON with its schema from the schema registry."
++ " You do not need this if the sender is Tailrace, because Tailrace labels the records that it"
++ " has encoded.");
     static final ConfigKey<String> INBOUND_SOURCE = optional(
             "inbound.*.source",
             ValueType.TEXT,
             "the only source",
-            "The name of the source that stores the events. It is required if there are several.");
+            "The name of the source that stores the events. Required if there are several sources.");
 
     static final ConfigKey<String> SCHEDULE_COMMAND =
             required("schedules.*.command", ValueType.TEXT, "The name of the command to insert each time.");
@@ -556,88 +580,93 @@ public final class ConfigKeys {
             "schedules.*.every",
             ValueType.DURATION,
             NOT_SET,
-            "The interval between two commands, in whole seconds. It is counted from 1970-01-01 in UTC, so `1h`"
-                    + " means each full hour, and a restart does not shift it.");
+            "The interval between two commands, in whole seconds. Intervals are counted from 1970-01-01"
++ " in UTC, so `1h` means each full hour, and a restart does not shift the times.");
     static final ConfigKey<String> SCHEDULE_ZONE =
             key("schedules.*.zone", ValueType.TEXT, "UTC", "The time zone of `cron`, such as `Europe/Berlin`.");
     static final ConfigKey<String> SCHEDULE_KEY = key(
             "schedules.*.key",
             ValueType.TEXT,
             "",
-            "The ordering key of the commands, if they must keep an order with other commands.");
+            "The ordering key of the commands, if they must run in order with other commands.");
     static final ConfigKey<String> SCHEDULE_PAYLOAD = secret(
             "schedules.*.payload",
             ValueType.text(KeyDefinition.Kind.TEXT, "JSON in quotes"),
-            "The payload of the commands, such as `'{\"days\": 7}'`, in at most 65,536 characters. Tailrace's own file"
-                    + " also takes it as YAML, without the quotes. It stays in the database, so keep secrets out of it.");
+            "The payload of the commands, such as `'{\"days\": 7}'`, in at most 65,536 characters. In"
++ " Tailrace's own configuration file, you can also write the payload as YAML, without the"
++ " quotes. The payload is stored in the database, so keep secrets out of it.");
     static final ConfigKey<String> SCHEDULE_TENANT_ID =
             key("schedules.*.tenant-id", ValueType.TEXT, "", "The tenant to which the commands belong.");
     static final ConfigKey<Schedule.Missed> SCHEDULE_MISSED = key(
             "schedules.*.missed",
             ValueType.oneOf(Schedule.Missed.class),
             Schedule.Missed.ONCE,
-            "What happens to runs that were missed, for example while no executor ran. `once` makes up the"
-                    + " latest, `all` each of them, and `skip` the latest only if it is at most a minute late.");
+            "What happens to runs that were missed, for example while no executor ran. `once` catches up"
++ " with only the latest missed run, and `all` with every missed run. `skip` drops missed runs,"
++ " except the latest if it is at most a minute late.");
     static final ConfigKey<Schedule.Overlap> SCHEDULE_OVERLAP = key(
             "schedules.*.overlap",
             ValueType.oneOf(Schedule.Overlap.class),
             Schedule.Overlap.WAIT,
-            "What happens to a run while an earlier one is pending. With `wait` it waits, and `missed` then"
-                    + " applies. `skip` drops it. `allow` lets up to 100 be pending together.");
+            "What happens to a run while an earlier run is still pending. With `wait`, the new run waits,"
++ " and `missed` then applies. `skip` drops the new run. `allow` lets up to 100 runs be pending"
++ " together.");
     static final ConfigKey<String> SCHEDULE_SOURCE = optional(
             "schedules.*.source",
             ValueType.TEXT,
             "the only source",
-            "The name of the source that gets the commands. It is required if there are several.");
+            "The name of the source that gets the commands. Required if there are several sources.");
 
     static final ConfigKey<String> LIMIT_COMMANDS = optional(
             "limits.*.commands",
             ValueType.NAMES,
             NOT_SET,
-            "The command names or patterns that are counted together. Set either this or `subscription`.");
+            "The command names or patterns that share this limit. Set either this or `subscription`.");
     static final ConfigKey<String> LIMIT_SUBSCRIPTION =
             optional("limits.*.subscription", ValueType.TEXT, NOT_SET, "The subscription whose handlers are limited.");
     static final ConfigKey<String> LIMIT_EVENTS = optional(
             "limits.*.events",
             ValueType.NAMES,
             "all",
-            "The event names or patterns of that subscription that are counted together.");
+            "The event names or patterns of the subscription that share this limit.");
     static final ConfigKey<Integer> LIMIT_MAX_RUNNING = optional(
             "limits.*.max-running",
             ValueType.NUMBER.between(1, 1_000_000),
             NOT_SET,
-            "How many handlers may run at the same time.");
+            "The concurrency limit: how many handlers may run at the same time.");
     static final ConfigKey<String> LIMIT_RATE = optional(
             "limits.*.rate",
             ValueType.TEXT,
             NOT_SET,
-            "How many runs may start in any period, such as `5/s`, `100/m` or `10/30s`. The period is 100ms to 1d."
-                    + " Failed runs count too, and all runs of a period may start at once.");
+            "The rate limit: how many runs may start in any period, such as `5/s`, `100/m` or `10/30s`."
++ " The period is 100ms to 1d. Failed runs count too. Bursts are allowed: with `5/s`, all five"
++ " runs may start together.");
     static final ConfigKey<String> LIMIT_PER = optional(
             "limits.*.per",
             ValueType.oneOf(List.of("tenant")),
             NOT_SET,
-            "Counts each tenant separately. The rows without a tenant count as one tenant.");
+            "Applies the limit to each tenant separately. The rows without a tenant count as one tenant.");
 
     static final ConfigKey<String> CONTRACTS_DIRECTORY = key(
             "contracts.directory",
             ValueType.TEXT,
             "",
-            "The directory with a schema file for each event name and version: a path, which may be relative to"
-                    + " the working directory, or `classpath:contracts`. Give it to every process, because the files"
-                    + " also mark secrets.");
+            "The directory with a schema file for each event name and version: a path, which may be"
++ " relative to the working directory, or `classpath:contracts`. Give the directory to every"
++ " process, because the schema files also mark which fields are secret.");
     public static final ConfigKey<Boolean> CONTRACTS_ROUNDING = key(
             "contracts.rounding",
             ValueType.BOOLEAN,
             false,
-            "Whether a time or a float may have more digits than its type in Avro or Protobuf holds. An encoded record"
-                    + " then has the time cut to the type's unit, and the nearest float. Decimals are never rounded.");
+            "Whether a time or a float may have more digits than its type in Avro or Protobuf holds. If"
++ " so, encoding truncates a time to the type's unit, and rounds a float to the nearest value."
++ " Decimals are never rounded.");
     static final ConfigKey<String> REGISTRY_URL = secret(
             "contracts.registry.url",
             ValueType.ADDRESSES,
-            "The address of a Confluent-compatible schema registry. Only encoded topics need one, whether you"
-                    + " send or receive them. With a list of its addresses, the next is tried when one fails. Ids are"
-                    + " remembered under the first.");
+            "The address of a Confluent-compatible schema registry. A registry is needed only to write or"
++ " receive encoded topics. If you list several addresses of the registry, Tailrace tries the"
++ " next address when a request fails. Schema ids are stored under the first address.");
     static final ConfigKey<String> REGISTRY_TOPICS = key(
             "contracts.registry.topics",
             ValueType.COMMA_SEPARATED,
@@ -648,8 +677,8 @@ public final class ConfigKeys {
             "contracts.registry.subjects",
             ValueType.oneOf(Subjects.class),
             Subjects.TOPIC_RECORD,
-            "Whether a schema's subject is `<topic>-<record>`, `<topic>-value` or `<record>`. Choose `topic` only"
-                    + " if each encoded topic carries one event name.");
+            "The subject name strategy: whether a schema's subject is `<topic>-<record>`, `<topic>-value`"
++ " or `<record>`. Choose `topic` only if each encoded topic carries one event name.");
     static final ConfigKey<String> REGISTRY_AUTHORIZATION = secret(
             "contracts.registry.authorization",
             ValueType.TEXT,
@@ -663,9 +692,10 @@ public final class ConfigKeys {
     static final ConfigKey<String> REGISTRY_SSL = secret(
             "contracts.registry.ssl.*",
             ValueType.TEXT,
-            "A private authority or a client certificate for the registry, in Kafka's `ssl.` properties without that"
-                    + " prefix, such as `truststore.location` and `keystore.location`. They may be PEM, PKCS12 or JKS"
-                    + " files. The values are never printed.");
+            "A private certificate authority (CA) or a client certificate for the registry, in Kafka's"
++ " `ssl.` properties without that prefix, such as `truststore.location` and"
++ " `keystore.location`. The stores may be PEM, PKCS12 or JKS files. The values are never"
++ " printed.");
 
     static final ConfigKey<String> REDACT_EVENTS = key(
             "redact.events.*",
@@ -674,7 +704,7 @@ public final class ConfigKeys {
             "The secret fields and headers of the events that match this name or pattern, such as"
                     + " `customer.card` or `headers.api-key`. All matching patterns apply.");
     static final ConfigKey<String> REDACT_COMMANDS =
-            key("redact.commands.*", ValueType.PATHS, "", "The same for the commands that match this name or pattern.");
+            key("redact.commands.*", ValueType.PATHS, "", "The secret fields and headers of the commands that match this name or pattern.");
     static final ConfigKey<Scrub> SCRUB = key(
             "redact.scrub",
             ValueType.oneOf(Scrub.class),
@@ -687,16 +717,16 @@ public final class ConfigKeys {
             "retention.done",
             ValueType.DURATION.between(Duration.ZERO, Duration.ofDays(3650)),
             RetentionConfig.DEFAULT_DONE,
-            "How long events, inbox rows, and completed or cancelled commands stay in the tables; 0s keeps"
-                    + " them for ever. A longer time makes the tables larger. A shorter one leaves less to recover from,"
-                    + " and to recognize a duplicate by.");
+            "How long events, inbox rows, and completed or cancelled commands stay in the tables; 0s"
++ " keeps them for ever. A longer time makes the tables larger. A shorter time leaves fewer rows"
++ " for a recovery, and shortens the time in which duplicates are recognized.");
     static final ConfigKey<Duration> RETENTION_DEAD = key(
             "retention.dead",
             ValueType.DURATION.between(Duration.ZERO, Duration.ofDays(3650)),
             RetentionConfig.DEFAULT_DEAD,
-            "How long a dead letter can be replayed, counted from its last failure; 0s is unlimited. It is"
-                    + " then removed, unless it stops a key. Inbox rows are kept this long too, if it is finite and"
-                    + " longer than `retention.done`.");
+            "How long a dead letter can be replayed, counted from its last failure; 0s is unlimited."
++ " After this time, the dead letter is removed, unless it stops an ordering key. Inbox rows are"
++ " kept this long too, if this time is finite and longer than `retention.done`.");
     static final ConfigKey<Duration> RETENTION_EVERY = key(
             "retention.every",
             ValueType.DURATION.between(Duration.ofMinutes(1), Duration.ofDays(30)),
@@ -714,8 +744,9 @@ public final class ConfigKeys {
             "verify.max-records",
             ValueType.NUMBER.between(1, 1_000_000_000),
             VerifyConfig.DEFAULT_MAX_RECORDS,
-            "The most raw records that one pass covers, which bounds its cost. Beyond that it leaves out the"
-                    + " older rows, so raise it if `tailrace_upkeep_unverified_seconds_total` grows.");
+            "The maximum number of raw records that one verification pass covers, which limits the cost"
++ " of a pass. If there are more records, the pass leaves out the older rows. Raise the value if"
++ " `tailrace_upkeep_unverified_seconds_total` grows.");
 
     static final ConfigKey<Boolean> HTTP_ENABLED = key(
             "http.enabled",
@@ -732,7 +763,7 @@ public final class ConfigKeys {
             "http.port",
             ValueType.NUMBER.between(0, 65_535),
             9464,
-            "The port on which to listen. Each process on a machine needs its own, and 0 takes a free one.");
+            "The port on which to listen. Each process on a machine needs its own port; 0 picks a free port.");
 
     static final ConfigKey<Boolean> CONSOLE_ENABLED = key(
             "console.enabled",
@@ -743,12 +774,12 @@ public final class ConfigKeys {
             "console.host",
             AddressParser.LISTEN_HOST,
             ConsoleConfig.DEFAULT_HOST,
-            "The address on which to listen. Any other than a loopback address requires `console.users`.");
+            "The address on which to listen. An address that is not a loopback address requires `console.users`.");
     static final ConfigKey<Integer> CONSOLE_PORT = key(
             "console.port",
             ValueType.NUMBER.between(0, 65_535),
             ConsoleConfig.DEFAULT_PORT,
-            "The port on which to listen; 0 takes a free one.");
+            "The port on which to listen; 0 picks a free port.");
     static final ConfigKey<Boolean> CONSOLE_READ_ONLY = key(
             "console.read-only",
             ValueType.BOOLEAN,
@@ -759,7 +790,7 @@ public final class ConfigKeys {
             "console.show-payloads",
             ValueType.BOOLEAN,
             false,
-            "Whether the console shows payloads and application headers. It hides only the secrets that this"
+            "Whether the console shows payloads and application headers. The console hides only the secrets that this"
                     + " file lists under `redact`.");
     static final ConfigKey<String> CONSOLE_USERS = secret(
             "console.users.*",
@@ -783,14 +814,15 @@ public final class ConfigKeys {
                 section + ".base",
                 ValueType.DURATION.between(Duration.ofMillis(1), Duration.ofDays(1)),
                 policy.base(),
-                "The delay before the first retry. It doubles with each further one. Each delay varies by up to"
-                        + " 20%, so that rows that failed together do not return together.");
+                "The delay before the first retry. Retries use exponential backoff: the delay doubles"
++ " with each further retry. Each delay has a random jitter of up to 20%, so that rows that"
++ " failed together are not retried together.");
         ConfigKey<Duration> cap = ConfigKey.of(
                 section + ".cap",
                 ValueType.DURATION.between(Duration.ofMillis(1), Duration.ofDays(7)),
                 policy.cap(),
-                "The longest delay between two tries, at least `base`. It bounds how long a key stays blocked"
-                        + " after the fault is mended.");
+                "The maximum backoff delay between two tries, which must be at least `base`. The cap"
++ " limits how long an ordering key stays blocked after the fault is fixed.");
         ConfigKey<Integer> max = ConfigKey.of(
                 section + ".max-attempts",
                 ValueType.NUMBER.between(1, RetryPolicy.MOST_ATTEMPTS),

@@ -20,8 +20,8 @@ public final class ConfigReference {
                 # Configuration
 
                 One YAML file tells Tailrace where your servers are and how to treat your rows. All parts and verbs can
-                share it. This page explains the file and then lists every key; `tailrace config reference` prints it.
-                Only four keys are required:
+                share it. This page explains the file and then lists every setting; `tailrace config reference` prints it.
+                Only four settings are required:
 
                 ```yaml
                 namespace: shop
@@ -35,7 +35,7 @@ public final class ConfigReference {
 
                 ## Checking a file
 
-                `tailrace config check` lists all problems of a file at once, and then exits with 3. An unknown key is a
+                `tailrace config check` lists all problems of a file at once, and then exits with 3. An unknown setting is a
                 problem, so that a misspelling cannot leave a default in force.
 
                 The check also covers certificates, the state directory and handler jars, so run it with the user and
@@ -55,14 +55,14 @@ public final class ConfigReference {
 
                 ## Where a value comes from
 
-                A value that you state is used as it is. It overrides what a handler declares, and is never fitted to the
-                cluster or the pool. [In Spring](spring.md), a value in this file also overrides an environment variable.
+                A value that you set is used as it is. It overrides what a handler declares, and is never adjusted to the Kafka
+                cluster or the connection pool. [In Spring](spring.md), a value in this file also overrides an environment variable.
                 Where that makes a difference, the tables below give the default as `auto`. This word means the same as
-                leaving the key out, and every key takes it that holds neither free text nor a list.
+                leaving the setting out. Every setting accepts `auto`, unless its value is free text or a list.
 
-                `tailrace config show` prints every key, and marks the values that come from a default, a placeholder or
+                `tailrace config show` prints every setting, and marks the values that come from a default, a placeholder or
                 a handler. A process logs the origins at its start, in a line that begins with `Settings:`, and the
-                defaults at level DEBUG. It logs another line if it fits a value to the cluster. Both hide secrets, and
+                defaults at level DEBUG. It logs another line if it adjusts a value to the cluster. Both hide secrets, and
                 whatever a `${file:…}` has read. Hosts and user names from a variable or a property are shown.
 
                 ## Writing values
@@ -79,16 +79,16 @@ public final class ConfigReference {
                 | `${file:/path}` | the content of the file, without its final newline |
                 | `$${` | a literal `${` |
 
-                - Values are read by the type of their key, so the password `0123` stays as written.
+                - Values are read by the type of their setting, so the password `0123` stays as written.
                 - Quote a value that starts with punctuation, has a colon before a space, or has `#` after a space.
-                - Anchors and merge keys work. Top-level keys that start with `x-` are ignored, so you can define anchors there.
-                - Duplicate keys, tags and a second document are errors. The file may be in UTF-8, UTF-16 or UTF-32.
+                - YAML anchors and merge keys work. Top-level entries that start with `x-` are ignored, so you can define anchors there.
+                - Duplicate YAML keys, tags and a second document are errors. The file may be in UTF-8, UTF-16 or UTF-32.
                 - In a payload that is written as YAML, unquoted JSON numbers, `true`, `false` and `null` keep their
                   type. Every other value is a string, including `no`, `0123` and a placeholder.
 
                 ## Names and patterns
 
-                Where a key, flag or function selects commands or events, it takes a name or a pattern. `billing.*` selects
+                Where a setting, option or function selects commands or events, it takes a name or a pattern. `billing.*` selects
                 every name that starts with `billing.`, and `*` selects all. In YAML, quote a pattern that starts with `*`;
                 in a shell, quote each. Command handlers in Java are registered for names, not for patterns.
 
@@ -96,25 +96,25 @@ public final class ConfigReference {
 
                 | where | `*` may stand | a name covers its `.vN` | if several match |
                 |---|---|---|---|
-                | the key `executor.retry-by-name` | anywhere | yes | the exact name, the name without its version, then the longest pattern |
-                | the key [`executor.webhooks`](../use/external.md#webhooks) | anywhere | no | the exact name, then the longest pattern |
-                | the keys `switched-off` | anywhere | no | the exact name, then the longest pattern, gives the reason |
+                | the setting `executor.retry-by-name` | anywhere | yes | the exact name, the name without its version, then the longest pattern |
+                | the setting [`executor.webhooks`](../use/external.md#webhooks) | anywhere | no | the exact name, then the longest pattern |
+                | the settings `switched-off` | anywhere | no | the exact name, then the longest pattern, gives the reason |
                 | `pause`, `resume` and their functions | anywhere | no | a row waits until none is paused |
                 | the option `--name` | anywhere | no | |
                 | [routes](../use/events.md#routes), subscriptions' `events` | alone, or after the last dot | yes | the most specific route |
                 | [`redact`](../use/payloads.md#secrets) | alone, or after the last dot | yes | all apply |
 
                 The longest pattern is the one with the most characters besides `*`. An entry of `retry-by-name` takes the
-                keys that it omits from the next wider pattern, and in the end from `executor.retry` and
+                settings that it omits from the next wider pattern, and in the end from `executor.retry` and
                 `executor.on-dead-letter`.
 
-                In the keys below, a dot stands for one level of nesting, `*` for a name of your choice, and `[]` for an
+                In the settings below, a dot stands for one level of nesting, `*` for a name of your choice, and `[]` for an
                 element of a list.
                 """);
         keysBySection(all).forEach((section, keys) -> {
             page.append("\n## ").append(section).append("\n\n");
             page.append(introduction(section)).append('\n');
-            page.append("| key | value | default | meaning |\n|---|---|---|---|\n");
+            page.append("| setting | value | default | meaning |\n|---|---|---|---|\n");
             keys.forEach(key -> page.append(formatRow(key)));
         });
         return page.toString();
@@ -124,29 +124,29 @@ public final class ConfigReference {
     private static String introduction(String section) {
         return switch (section) {
             case "namespace" -> """
-                The namespace tells this installation from others on the same servers. All its processes must have the
-                same one.
+                The namespace distinguishes this installation from others on the same servers. All processes of an installation must have the
+                same namespace.
                 """;
             case "source" -> """
-                A source is a database that holds Tailrace's tables. These keys say how to
+                A source is a database that holds Tailrace's tables. These settings say how to
                 [connect to it](../run/postgres.md).
                 """;
             case "sources[]" -> """
                 This list replaces `source` if Tailrace serves [several databases](../run/deployment.md). Each element
-                has the same keys.
+                has the same settings.
                 """;
             case "kafka" -> """
-                These keys say how to [connect to Kafka](../run/kafka.md).
+                These settings say how to [connect to Kafka](../run/kafka.md).
                 """;
             case "topics" -> """
-                These keys apply to the [topics](topics.md) that Tailrace creates. Each start also checks the existing
+                These settings apply to the [topics](topics.md) that Tailrace creates. Each start also checks the existing
                 internal topics against them, and prints how to mend a difference.
                 """;
             case "outbox" -> """
                 An [event](../use/events.md) can be a row of the outbox or only a message in the write-ahead log (WAL).
                 """;
             case "engine" -> """
-                The engine copies committed rows from the WAL to Kafka. These keys weigh its latency and memory against
+                The engine copies committed rows from the WAL to Kafka. These settings weigh its latency and memory against
                 its throughput.
                 """;
             case "router" -> """
@@ -180,11 +180,11 @@ public final class ConfigReference {
                 can encode it for a schema registry. The files are read at the start.
                 """;
             case "redact" -> """
-                These keys name the [secrets](../use/payloads.md#secrets) in your rows. Destinations and handlers still receive
+                These settings name the [secrets](../use/payloads.md#secrets) in your rows. Destinations and handlers still receive
                 them, but logs, errors, dead letters and the audit feed do not.
                 """;
             case "retention" -> """
-                These keys say when [upkeep](../run/tables.md#upkeep) deletes old rows and dead letters. Upkeep runs in an
+                These settings say when [upkeep](../run/tables.md#upkeep) deletes old rows and dead letters. Upkeep runs in an
                 executor, so nothing is deleted without one.
                 """;
             case "verify" -> """

@@ -172,7 +172,7 @@ final class ConfigSection {
         consumedKeys.add(name);
         Object raw = node.get(name);
         if (raw != null && !(raw instanceof Map)) {
-            report.add(pathOf(name), "must be a section with nested keys");
+            report.add(pathOf(name), "must be a section with nested settings");
         }
         return new ConfigSection(
                 pathOf(name), prefix + declaredAs + ".", raw instanceof Map<?, ?> map ? map : Map.of(), report);
@@ -195,7 +195,7 @@ final class ConfigSection {
             if (elements.get(i) instanceof Map<?, ?> map) {
                 sections.add(new ConfigSection(location, prefix + name + "[].", map, report));
             } else {
-                report.add(location, "must be a section with nested keys");
+                report.add(location, "must be a section with nested settings");
             }
         }
         return sections;
@@ -341,7 +341,7 @@ final class ConfigSection {
     /** Never prints the value in {@code {password:secret}}, which YAML reads as part of the key. */
     private void reportKey(String name, String problem) {
         String displayed = name.replaceFirst("(?s)[:= ].*", "");
-        String advice = displayed.equals(name) ? problem : "must be written key: value, with a space after the colon";
+        String advice = displayed.equals(name) ? problem : "must be written name: value, with a space after the colon";
         report.add(pathOf(name), pathOf(displayed), advice);
     }
 
@@ -355,7 +355,7 @@ final class ConfigSection {
             return "is not known: a source " + AddressParser.URL_NOT_ALLOWED;
         }
         if (path.startsWith("inbound.") && name.matches("(?i)kafka.*|bootstrap.*|brokers?|cluster|servers")) {
-            return "is not known: an inbound cannot read another Kafka cluster than the service's own; copy the sender's"
+            return "is not known: an inbound can read only this service's own Kafka cluster; copy the sender's"
                     + " topics into this cluster, for example with MirrorMaker";
         }
         return "is not known"

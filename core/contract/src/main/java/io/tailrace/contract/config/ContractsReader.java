@@ -67,7 +67,7 @@ final class ContractsReader {
                     || authorization.isPresent()
                     || !ssl.isEmpty()
                     || !headers.isEmpty()) {
-                registry.report("url", "is missing; the other keys of contracts.registry need it");
+                registry.report("url", "is missing; the other settings of contracts.registry need it");
             }
             return Optional.empty();
         }
@@ -87,7 +87,7 @@ final class ContractsReader {
         Map<String, Secret> headers = readSecrets(section);
         headers.forEach((name, value) -> {
             if (name.equalsIgnoreCase("Authorization")) {
-                section.report(name, "has a key of its own; set contracts.registry.authorization instead");
+                section.report(name, "has a setting of its own; set contracts.registry.authorization instead");
             } else if (!name.matches("(?i)(?!(?:host|connection|content-.*|transfer-encoding)$)[a-z0-9._-]+")) {
                 section.report(name, "is not a header that can be set; remove it");
             } else if (!value.reveal().strip().matches("[ -~]*")) {

@@ -25,10 +25,10 @@ public final class DriverProperties {
 
     /** Forbidden properties, grouped by the reason shown to the user. */
     private static final Map<String, Set<String>> FORBIDDEN_BY_REASON = Map.of(
-            "use the key of the same name, one level up",
+            "use the setting of the same name, one level up",
                     names("user password sslmode sslrootcert sslcert sslkey sslpassword"),
-            "use the key sslmode", names("ssl"),
-            "the keys host, port and database choose the server",
+            "use the setting sslmode", names("ssl"),
+            "the settings host, port and database choose the server",
                     names("PGHOST PGPORT PGDBNAME service loadBalanceHosts targetServerType"),
             "Tailrace finds its sessions by their names", names("ApplicationName"),
             "the detail of an error would show payloads in the log", names("logServerErrorDetail"),

@@ -79,7 +79,7 @@ public final class IneffectiveSettings {
                 : "sources[%d].".formatted(config.sources().indexOf(source));
         for (ConfigKey<String> key : ConfigKeys.SOURCE_TLS) {
             if (source.sslMode().equals("disable") && source.properties().containsKey(key.name())) {
-                warn(section + key.name(), "sslmode is disable; set it to verify-full, or remove the key");
+                warn(section + key.name(), "sslmode is disable; set it to verify-full, or remove the setting");
             }
         }
     }
@@ -148,7 +148,7 @@ public final class IneffectiveSettings {
             warn(
                     section + ".max-attempts",
                     "an event waits for its destination without limit, and one without a route is tried twice;"
-                            + " remove the key, or limit handlers with subscriptions.<name>.retry");
+                            + " remove the setting, or limit handlers with subscriptions.<name>.retry");
         }
     }
 
@@ -239,7 +239,7 @@ public final class IneffectiveSettings {
 
     private void checkHttp() {
         HttpConfig http = config.http();
-        String cause = "http.enabled is false; set it to true, or remove the key";
+        String cause = "http.enabled is false; set it to true, or remove the setting";
         if (!http.enabled() && !http.host().equals(ConfigKeys.HTTP_HOST.defaultValue())) {
             warn("http.host", cause);
         }

@@ -38,7 +38,7 @@ public record KeyDefinition(
         String value = key.defaultValue();
         boolean isFixed = value != null && !value.isEmpty() && !value.contains("${");
         // An IDE offers a default as a value to write down, which would replace the rule.
-        String rule = isFixed && key.rule() != null ? " Without this key: " + key.rule() + "." : "";
+        String rule = isFixed && key.rule() != null ? " Without this setting: " + key.rule() + "." : "";
         return new KeyDefinition(
                 key.path(),
                 key.type().kind(),

@@ -70,7 +70,7 @@ class ConfigProblemsTest {
                         "sources: cannot be combined with source; move that source into this list",
                         "source.port: must be 1 to 65535",
                         "sources[0].user: is missing",
-                        "sources[1]: must be a section with nested keys");
+                        "sources[1]: must be a section with nested settings");
         assertThat(problems(withSources())).containsExactly("sources: lists no source");
         Map<String, Object> noList = withSources();
         noList.put("sources", Map.of("database", "a"));
@@ -134,7 +134,7 @@ class ConfigProblemsTest {
         nullHost.put("host", null);
         assertThat(problems(minimalWith("http", "on", "engine.poll-interval", List.of(1), "router.routes.rules", "x")))
                 .containsExactlyInAnyOrder(
-                        "http: must be a section with nested keys",
+                        "http: must be a section with nested settings",
                         "engine.poll-interval: must be a single value (duration)",
                         "router.routes.rules: must be a list");
         assertThat(problems(minimalWith("http", nullHost))).containsExactly("http.host: has no value");

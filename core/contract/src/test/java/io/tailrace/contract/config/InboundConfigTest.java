@@ -110,7 +110,7 @@ class InboundConfigTest {
                     minimalWith("inbound.crm.topics", "leads", "inbound.crm." + key, "other.invalid:9092");
 
             assertThatThrownBy(() -> read(file))
-                    .hasMessageContaining("cannot read another Kafka cluster")
+                    .hasMessageContaining("can read only this service's own Kafka cluster")
                     .hasMessageNotContaining("did you mean");
         }
     }

@@ -22,9 +22,9 @@ class PastedSettingsTest {
             source.host             | app:s3cret@db                             | host, port, database
             source.database         | postgres://app:s3cret@db/shop             | host, port, database
             source.url              | postgres://app:s3cret@db/shop             | host, port, database
-            source.host             | db:5432                                   | the key port
-            source.host             | [::1]:5432                                | the key port
-            http.host               | 0.0.0.0:9464                              | the key port
+            source.host             | db:5432                                   | the setting port
+            source.host             | [::1]:5432                                | the setting port
+            http.host               | 0.0.0.0:9464                              | the setting port
             source.host             | /var/run/postgresql                       | socket
             kafka.bootstrap-servers | SASL_SSL://one:9092                       | security.protocol: SASL_SSL
             kafka.bootstrap-servers | kafka://app:s3cret@one:9092               | sasl.jaas.config

@@ -177,7 +177,7 @@ public record YamlTree(Map<String, ?> root, Map<String, Integer> lines) {
             if (node instanceof MappingNode section) {
                 if (section.getValue().stream()
                         .anyMatch(entry -> lacksSpace(entry.getKeyNode(), entry.getValueNode()))) {
-                    report(path, node, "must be written key: value, with a space after the colon");
+                    report(path, node, "must be written name: value, with a space after the colon");
                 }
                 return entries(path, section).entrySet().stream()
                         .map(entry -> quote(entry.getKey()) + ": "

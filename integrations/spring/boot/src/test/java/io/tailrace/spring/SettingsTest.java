@@ -273,7 +273,7 @@ class SettingsTest {
                             "did you mean tailrace.subscriptions.mail.workers?",
                             "tailrace.subscriptions.mail.events: has a placeholder without a value",
                             "tailrace.source.password: has a placeholder without a value",
-                            "tailrace.kafka.properties.ssl.key.password: must be written key: value",
+                            "tailrace.kafka.properties.ssl.key.password: must be written name: value",
                             "tailrace.executor: must be a section",
                             "tailrace.router.routes.rules[0]: ",
                             "tailrace.limits.crm",

@@ -70,7 +70,7 @@ class ReferencePagesTest {
                         .replaceFirst("(## sources\\[]\n\n(?:.+\n)+)\n(\\|.*\n)+", "$1")
                         .replaceAll(
                                 "\\| `(\\S+)\\.base` .* as in (`\\S+`) .*\n(\\| `\\1\\..* as in \\2 .*\n)+",
-                                "| `$1` | | | Overrides the keys of $2. |\n")
+                                "| `$1` | | | Overrides the settings of $2. |\n")
                         .replaceAll("(\\| `\\S+`) .* \\| `auto`: as in (`\\S+`) .*", "$1 | | | Overrides $2. |")
                         .replaceAll("\\| (whole number|duration|size); ", "| "));
     }

@@ -17,7 +17,8 @@ final class SpringKeys {
                     "config",
                     Kind.TEXT,
                     "classpath:tailrace.yml",
-                    "A configuration file, whose keys Spring's properties override. The default one need not exist."),
+                    "A configuration file, whose settings Spring's properties override. The default file"
++ " need not exist."),
             new KeyDefinition(
                     "parts",
                     Kind.LIST,

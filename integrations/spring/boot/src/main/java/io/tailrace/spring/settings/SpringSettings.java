@@ -156,7 +156,7 @@ public final class SpringSettings {
         if (!property.mayBeUnknown()) {
             // YAML reads {password:secret} as a name.
             String displayed = name.replaceFirst("(?s)[:=\\s].*", "");
-            String problem = isSection ? "must be a section with nested keys" : describeUnknown(name, displayed);
+            String problem = isSection ? "must be a section with nested settings" : describeUnknown(name, displayed);
             unknown.add("%s: %s (%s)".formatted(displayed, problem, property.place()));
         }
         return Optional.empty();
@@ -164,7 +164,7 @@ public final class SpringSettings {
 
     private static String describeUnknown(String name, String displayed) {
         if (!displayed.equals(name)) {
-            return "must be written key: value, with a space after the colon";
+            return "must be written name: value, with a space after the colon";
         }
         // Boot flattens YAML, which loses empty values and tells no dot in a name from nesting.
         if (name.matches("tailrace\\.schedules\\.[^.]+\\.payload[.\\[].*")) {
