@@ -105,7 +105,7 @@ class TailraceTest {
                 "-c",
                 writeConfig(yaml.formatted("")).toString());
         assertThat(unnamed.exitCode()).isEqualTo(ExitCodes.OK);
-        assertThat(unnamed.err()).contains("ce_source 'shop/my shop' is no URI reference", "Set source.name");
+        assertThat(unnamed.err()).contains("ce_source 'shop/my shop' is not a URI reference", "Set source.name");
 
         CliResult named = CliRunner.tailrace(
                 "config",

@@ -370,7 +370,7 @@ public final class DbVerbs extends Verb.Group {
             if (!failure.isPooler()) {
                 throw failure;
             }
-            err.println("note: the engine's start is not checked: " + failure.getMessage());
+            err.println("note: could not check whether the engine can start: " + failure.getMessage());
             return List.of();
         }
     }

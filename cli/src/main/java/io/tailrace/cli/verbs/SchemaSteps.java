@@ -48,7 +48,7 @@ final class SchemaSteps {
     List<String> run(Connection connection, TableNames tables, Consumer<String> progress) throws SQLException {
         List<String> changes = new ArrayList<>();
         if (leanTables && Schema.makeTablesLean(connection, tables, progress)) {
-            changes.add("gave the tables the lean form");
+            changes.add("converted the tables to the lean form");
         }
         if (unsigned == Unsigned.ACCEPT && Schema.acceptUnsignedMessages(connection, tables)) {
             changes.add("unsigned messages are accepted from now on");

@@ -95,7 +95,7 @@ public final class StatusVerb extends Verb.WithOutput {
             out().println();
             output.printRow(row(report, engines, verdict));
             engines.forEach((name, engine) -> engine.refusals()
-                    .forEach(refusal -> err().println("The engine of source %s is refused: %s"
+                    .forEach(refusal -> err().println("The engine of source %s cannot start: %s"
                             .formatted(name, ProgramName.inMessage(refusal)))));
             problems.forEach(problem -> err().println(problem));
         }
@@ -255,7 +255,7 @@ public final class StatusVerb extends Verb.WithOutput {
                                         Amounts.bytes(slot.retainedBytes()),
                                         slot.safeBytes()
                                                 .map(Amounts::bytes)
-                                                .map(", %s left before it is in danger"::formatted)
+                                                .map(", %s left before the slot can be lost"::formatted)
                                                 .orElse("")))
                         .orElse(formatAbsent(report.slot())));
         row.with(

@@ -88,17 +88,18 @@ public final class TraceVerb extends Verb.WithOutput {
     private String whyEmpty(Story story) {
         String wanted = SafeText.of(story.text());
         if (!story.asTenant().equals(Story.AsTenant.NOTHING)) {
-            return "'%s' is a tenant, and a story is that of one key or id. %s".formatted(wanted, listsOfTenant(story));
+            return "'%s' is a tenant, but trace searches for one ordering key or id. %s".formatted(wanted, listsOfTenant(story));
         }
         if (!story.coverage().gaps().isEmpty()) {
-            return "could not look everywhere for '%s', so its rows may exist: mend the causes above, and try again"
+            return ("could not look everywhere for '%s', so matching rows may exist: fix the causes"
++ " above, and try again")
                     .formatted(wanted);
         }
         String next = story.similarKeys().isEmpty()
                 ? "To look further back, use --since, as in --since 7d."
                 : story.similarKeys().stream()
                         .map(SafeText::of)
-                        .collect(Collectors.joining(", ", "These keys contain it: ", ""));
+                        .collect(Collectors.joining(", ", "These ordering keys contain the text: ", ""));
         return "'%s' was not found as an ordering key, row id, correlation id or trace id. %s %s"
                 .formatted(wanted, story.coverage().describe(ZoneId.systemDefault()), next);
     }

@@ -206,8 +206,8 @@ final class BatchWriter {
                 .map(InboundRecords.Decision::topic)
                 .distinct()
                 .forEach(topic -> idDoubts.warnOnce(
-                        "Different records have the same id, and each is handled. Set inbound.{}.event-id to what"
-                                + " identifies an event, or to position: topic={}",
+                        "Different records have the same id, and each is handled. Set inbound.{}.event-id to a"
+                                + " value that is unique for each event, or to position: topic={}",
                         inboundOfTopic.getOrDefault(topic, "*"),
                         topic));
         Set<String> names = new HashSet<>();

@@ -132,7 +132,7 @@ public final class OutcomeLog {
             LOG.error(
                     "{} is dead{}: {} reason={} attempts={} error={}",
                     subject,
-                    stopsKey ? ", and its key stops" : "",
+                    stopsKey ? ", and blocks its ordering key until an operator acts" : "",
                     describe(row, stamp),
                     dead.reason(),
                     stamp.attempts(),

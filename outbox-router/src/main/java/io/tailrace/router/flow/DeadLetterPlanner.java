@@ -131,8 +131,8 @@ final class DeadLetterPlanner {
         }
         Bytes key = record.key();
         LOG.error(
-                "Dead letter: rowId={} key={} reason={} attempts={} name={} stage={} topic={}; it waits there until it is"
-                        + " replayed or discarded",
+                "Dead letter: rowId={} key={} reason={} attempts={} name={} stage={} topic={}; the row"
++ " stays in the dead letter queue until it is replayed or discarded",
                 SafeText.of(rowId),
                 SafeText.of(key == null ? "" : key.utf8()),
                 cause.reason(),

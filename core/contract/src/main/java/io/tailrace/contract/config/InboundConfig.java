@@ -68,7 +68,7 @@ public record InboundConfig(
         }
         if (templateOf(key, NO_KEY).filter(template -> !template.isWellFormed()).isPresent()) {
             throw new IllegalArgumentException(
-                    "has a key that is no template; write none, or a template such as \"{customer}\"");
+                    "has an ordering key that is not a template; write none, or a template such as \"{customer}\"");
         }
     }
 

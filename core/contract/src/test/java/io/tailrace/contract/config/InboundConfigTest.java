@@ -74,7 +74,7 @@ class InboundConfigTest {
             inbound.crm.event-id   | {id:none}            | could give all records one id
             inbound.crm.event-id   | {@topic}             | could give all records one id
             inbound.crm.event-id   | {order}-{line        | could give all records one id
-            inbound.crm.key        | customer             | has a key that is no template
+            inbound.crm.key        | customer             | has an ordering key that is not a template
             inbound.crm.source     | other                | set source to shop
             inbound.Crm.topics     | a                    | has an invalid name
             inbound.erp.encoding   | plain                | is missing

@@ -44,7 +44,8 @@ public final class ScheduleText {
             case INVALID -> correction;
             case UNDECLARED ->
                 Optional.of(
-                        "No running executor declares it. Start one, or remove the schedule if it is no longer wanted.");
+                        "No running executor declares the schedule. Start one, or remove the schedule if"
++ " it is no longer wanted.");
             case NEW ->
                 correction.or(
                         () -> Optional.of("No executor has planned it yet. A running one does so within seconds."));

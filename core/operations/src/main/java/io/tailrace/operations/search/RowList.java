@@ -54,7 +54,7 @@ public record RowList(
             }
             if (!after.stream().allMatch(CURSOR.asMatchPredicate())) {
                 throw new IllegalArgumentException(
-                        "This is not the cursor that a previous page gave. Begin without one.");
+                        "This cursor is not from a previous page. Start again without a cursor.");
             }
         }
 

@@ -141,7 +141,8 @@ final class StoryFinder {
         stored.forEach(row -> times.put(row.id(), row.writtenAt()));
         if (times.size() > MAX_MATCHES) {
             cuts.add(
-                    "More than %s rows match. These are the newest, and older ones that are stuck themselves. Search until an earlier time for the others."
+                    ("More than %s rows match. The result has the newest rows, and older rows that"
++ " are stuck. To see the others, search with an earlier end time.")
                             .formatted(MAX_MATCHES));
         }
         Stream<String> newest = times.entrySet().stream()

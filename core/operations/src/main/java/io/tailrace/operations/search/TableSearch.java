@@ -237,7 +237,8 @@ final class TableSearch {
             while (!end.equals(first) && !isFullAfter(end)) {
                 if (deadline.isExpired()) {
                     gaps.add(
-                            "The time ran out, so the %s of %s before %s were not searched. Search a shorter time, or go on until that one."
+                            ("The time ran out, so the %s of %s before %s were not searched. Search"
++ " a shorter time range, or search again with that time as the end.")
                                     .formatted(
                                             kind,
                                             source,

@@ -111,7 +111,8 @@ public record Trouble(Story.Line line, String remedy, List<String> command) {
         return switch (line.state()) {
             case STOPPED ->
                 reason(line).isInvalidRow()
-                        ? ofInvalid(line, "Later rows wait behind it, and a replay cannot mend it. Skip or discard it.")
+                        ? ofInvalid(line, "Later rows wait behind this dead letter, and a replay cannot fix an"
++ " invalid row. Skip or discard the dead letter.")
                         : new Trouble(line, remedy, replay);
             case DEAD -> ofDead(line, replay);
             case PAUSED ->
@@ -123,17 +124,18 @@ public record Trouble(Story.Line line, String remedy, List<String> command) {
                 channel.equals(Topics.COMMANDS)
                         ? new Trouble(
                                 line,
-                                remedy + " Once the cause is fixed, you can end the wait.",
+                                remedy + " Once the cause is fixed, you can retry the command at once.",
                                 inSource(line, config, "commands", "run-now", line.id()))
                         : new Trouble(
                                 line,
-                                remedy + " The whole error may show the cause.",
+                                remedy + " The full error may show the cause.",
                                 List.of("trace", "--payload", line.id()));
             case RUNNING ->
                 line.delivery().progress().runsAfterFailures()
                         ? new Trouble(
                                 line,
-                                "It is running again after several failures. The whole error may show the cause.",
+                                "The handler is running again after several failures. The full error may"
++ " show the cause.",
                                 List.of("trace", "--payload", line.id()))
                         : new Trouble(line, remedy, List.of("status"));
             case UNDELIVERABLE ->
@@ -166,26 +168,28 @@ public record Trouble(Story.Line line, String remedy, List<String> command) {
             return new Trouble(line, RowState.UNREADABLE_REMEDY, List.of("dlq", "show", line.id()));
         }
         if (reason(line).isInvalidRow()) {
-            return ofInvalid(line, "A replay cannot mend it. Insert a corrected row, then discard this one.");
+            return ofInvalid(line, "The row is invalid, so a replay cannot fix it. Insert a corrected row, then discard"
++ " the dead letter.");
         }
         return switch (reason(line)) {
             case NO_ROUTE ->
-                new Trouble(line, "No route matches it. Add a rule to router.routes, then replay it.", replay);
+                new Trouble(line, "No route matches the event. Add a rule to router.routes, then replay the event.", replay);
             case CONTRACT_VIOLATED ->
                 new Trouble(
                         line,
-                        "If its contract is wrong, correct that, run tailrace contracts publish if its topic is encoded,"
-                                + " restart the routers, then replay it."
-                                + " If its payload is wrong, insert a corrected row, then discard this one.",
+                        "If the contract is wrong, correct the contract, run tailrace contracts publish"
++ " if the topic is encoded, restart the routers, then replay the event. If the"
++ " payload is wrong, insert a corrected row, then discard the dead letter.",
                         replay);
             case HANDLER_MISSING ->
-                new Trouble(line, "No executor had its handler. Deploy one, then replay it.", replay);
+                new Trouble(line, "No executor had a handler for this name. Deploy the handler, then replay the row.", replay);
             case TOO_LARGE ->
                 new Trouble(
                         line,
                         line.delivery().channel().equals(Topics.COMMANDS)
-                                ? "Replay it. It then runs with the payload in its table."
-                                : "Raise topics.max-message-bytes and the limits of the topics, then replay it.",
+                                ? "Replay the command. The handler then gets the payload from the command table."
+                                : "Raise topics.max-message-bytes and the size limits of the topics, then"
++ " replay the event.",
                         replay);
             default -> new Trouble(line, line.state().remedy(), replay);
         };

@@ -129,7 +129,7 @@ public record FlowReport(List<Stage> stages) {
                         place,
                         " has no replication slot",
                         "No row is captured. If no engine has ever run, start one with tailrace run engine."
-                                + " Otherwise check why, and do not create the slot by hand.");
+                                + " Otherwise find out why the slot is gone, and do not create it by hand.");
             }
             SlotState slot = found.get();
             if ("lost".equals(slot.walStatus())) {
@@ -163,7 +163,7 @@ public record FlowReport(List<Stage> stages) {
                     .map(age -> age.minus(config.engine().heartbeatInterval()))
                     .map(age -> age.isNegative() ? Duration.ZERO : age);
             Throughput throughput = new Throughput(rate(Rates::captured), Optional.empty(), delay, 0, 0);
-            String remedy = "Check its log, and look for a large or long transaction." + walAdvice(slot);
+            String remedy = "Check the engine's log, and look for a large or long-running transaction." + walAdvice(slot);
             if (delay.orElse(Duration.ZERO).compareTo(MAX_AGE) > 0) {
                 String title = name + " is " + Amounts.duration(delay.orElseThrow()) + " behind";
                 return new Stage(
@@ -184,7 +184,7 @@ public record FlowReport(List<Stage> stages) {
                 Concern silent = Concern.of(
                         Kind.UNREADABLE,
                         name + " has no position in Kafka",
-                        "It may be starting. If this lasts, check its log.");
+                        "The engine may be starting. If this lasts, check the engine's log.");
                 return new Stage(place, State.UNKNOWN, Throughput.UNKNOWN, kafka.map(any -> silent));
             }
             return new Stage(place, State.RUNNING, throughput);

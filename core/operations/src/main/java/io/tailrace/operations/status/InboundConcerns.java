@@ -13,7 +13,8 @@ import java.util.Optional;
 public final class InboundConcerns {
 
     private static final String ASK_EXECUTOR =
-            "Check that an executor with this inbound runs. Its health says what the topic waits for.";
+            "Check that an executor with this inbound runs. The executor's health check says what the"
++ " receiver is waiting for.";
 
     private InboundConcerns() {}
 
@@ -34,8 +35,9 @@ public final class InboundConcerns {
         return Optional.of(Concern.of(
                 Kind.INBOUND_IDS_SHARED,
                 "Different records of topic " + topic.topic() + " have the same id",
-                "Each became an event, but that id cannot tell a repeat from a new event. Set inbound."
-                        + topic.inbound() + ".event-id to what identifies an event, or to position."));
+                "Each record became an event, but the id cannot distinguish a duplicate from a new event."
++ " Set inbound."
+                        + topic.inbound() + ".event-id to a value that is unique for each event, or to position."));
     }
 
     /** Returns a text such as "At most 12 records unread, the oldest for 3 s.", or an empty one if the lag is not known. */
@@ -70,23 +72,26 @@ public final class InboundConcerns {
                 Optional.of(Concern.of(
                         Kind.PART_WAITING,
                         stopped,
-                        "It does not exist. Have the sender create it, or correct inbound.%s.topics."
+                        "The topic does not exist. Have the sender create it, or correct inbound.%s.topics."
                                 .formatted(topic.inbound())));
             case NOT_BEGUN -> Optional.of(Concern.of(Kind.PART_WAITING, stopped + " yet", ASK_EXECUTOR));
             case EXPIRED ->
                 refused(
                         stopped,
-                        "Kafka no longer has the records at its position. Ask the sender what was lost, and choose where to go on.",
+                        "Kafka no longer has the records at the receiver's position. Ask the sender what"
++ " was lost, and choose where to resume.",
                         seek(topic, hasSeveralSources, "earliest"));
             case RECREATED ->
                 refused(
                         stopped,
-                        "It was deleted and created again, so its position means nothing. Choose where to go on.",
+                        "The topic was deleted and recreated, so the receiver's position is no longer"
++ " valid. Choose where to resume.",
                         seek(topic, hasSeveralSources, "earliest"));
             case COPIED ->
                 refused(
                         stopped,
-                        "This database is a copy. If it should receive these events too, choose where to go on.",
+                        "This database is a copy. If the copy should receive these events too, choose"
++ " where to resume.",
                         seek(topic, hasSeveralSources, "latest"));
             case FORBIDDEN ->
                 Optional.of(Concern.of(

@@ -75,10 +75,10 @@ final class RowConcerns {
                 .filter(head -> head.attempts() == 0 || head.runs().usesNoAttempts())
                 .count();
         if (endless == keys.size()) {
-            return "These failures use no attempt, so the retries go on until you fix their cause.";
+            return "These failures do not count as attempts, so the retries continue until you fix the cause.";
         }
         return "The first failure was over a minute ago. Fix its cause before the attempts run out."
-                + (endless == 0 ? "" : " The rows whose failures use no attempt are retried until you do.");
+                + (endless == 0 ? "" : " Rows whose failures do not count as attempts are retried until the cause is fixed.");
     }
 
     /** A command without an ordering key blocks no key, so {@link #ofKeys} does not see its retries. */
@@ -91,7 +91,7 @@ final class RowConcerns {
         if (failing.isEmpty()) {
             return List.of();
         }
-        String remedy = "They will run again. Fix the cause, which their last error shows.";
+        String remedy = "The commands will be retried. Fix the cause, which their last error shows.";
         return List.of(Concern.of(Kind.COMMANDS_FAILING, "Commands" + suffix + " keep failing", remedy)
                 .listing(
                         failing,
@@ -257,7 +257,8 @@ final class RowConcerns {
         return Concern.of(
                         Kind.CIRCUIT_OPEN,
                         Line.of("", scope.name(), state, new Target.Pauses()),
-                        "Its handler reports that a dependency is unavailable. Restore that, and the %s resumes by itself."
+                        ("Its handler reports that a dependency is unavailable. Restore the"
++ " dependency, and the %s resumes automatically.")
                                 .formatted(tenant.isEmpty() ? "name" : "tenant"))
                 .listing(pause.note().stream().toList(), note -> Line.of(SafeText.singleLine(note)));
     }
@@ -314,7 +315,7 @@ final class RowConcerns {
         }
         return path.stream().anyMatch(stage -> stage.state() == FlowReport.State.UNKNOWN)
                 ? "The cause is not known, because not every part could be checked."
-                : "No part is behind. If they do not move now, Kafka may have lost their records."
-                        + " Upkeep sends those again within half an hour, and tailrace reconcile at once.";
+                : "No part is behind. If the rows do not move now, Kafka may have lost their records."
+                        + " Upkeep resends such rows within half an hour; tailrace reconcile resends them at once.";
     }
 }

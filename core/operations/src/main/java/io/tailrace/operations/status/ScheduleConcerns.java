@@ -16,10 +16,12 @@ final class ScheduleConcerns {
     static Concern ofStalled(SourceConfig source, ScheduleInfo schedule, String suffix) {
         String remedy = switch (schedule.state()) {
             case INVALID ->
-                "It is invalid: %s. Declare it again, corrected."
+                "The schedule is invalid: %s. Correct it and declare it again."
                         .formatted(SafeText.singleLine(schedule.problem().orElse("")));
-            case UNDECLARED -> "No running executor declares it. Start its executor, or remove the schedule.";
-            default -> "It has been due for over a minute. If an executor runs, its log has the cause.";
+            case UNDECLARED -> "No running executor declares the schedule. Start its executor, or remove the"
++ " schedule.";
+            default -> "The schedule has been due for over a minute. If an executor is running, its log"
++ " shows the cause.";
         };
         Target target = new Target.Schedule(source, schedule.name());
         // An application may have switched it off.

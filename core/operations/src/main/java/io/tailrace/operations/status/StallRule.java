@@ -112,7 +112,7 @@ final class StallRule {
         Optional<BacklogFront.Row> oldest = front.rows().stream().findFirst();
         Optional<LimitView.Limit> limit = oldest.flatMap(row -> holds.limitOf(channel, row.name()));
         if (limit.isPresent()) {
-            return late.adding("They wait for the limit %s: %s."
+            return late.adding("The rows wait for the limit %s: %s."
                     .formatted(limit.get().name(), limit.get().description()));
         }
         String trace = oldest.map(row -> "tailrace trace " + row.id()).orElse("");
@@ -120,8 +120,8 @@ final class StallRule {
         boolean isRunning = holds.of(channel).findAny().isPresent();
         if (isRead && !isRunning && stands(stage)) {
             String cause = reading.error()
-                    .map(error -> "The database did not tell why: " + error + ".")
-                    .orElse("No handler runs them, and no lock or limit holds them.");
+                    .map(error -> "The cause could not be read from the database: " + error + ".")
+                    .orElse("No handler is running these rows, and no lock or limit blocks them.");
             return noProgress(
                             stage,
                             late.remedy() + " " + cause
@@ -131,7 +131,7 @@ final class StallRule {
         if (stage.throughput().running() > 0
                 && oldest.filter(row -> !holds.running(channel).contains(row.id()))
                         .isPresent()) {
-            return late.adding("They wait for a free worker, or for room at a webhook's endpoint."
+            return late.adding("The rows wait for a free worker, or for a webhook's endpoint to take more requests."
                     + " Look for a slow handler, or add workers there.");
         }
         if (front.keys() > config.executor().workers()) {
@@ -139,7 +139,7 @@ final class StallRule {
             return isBusy ? late.adding("Look for a slow handler, or add workers.") : late;
         }
         return oldest.map(row -> late.adding(
-                                "They wait behind %s, the oldest of %s. The rows of a key run one at a time."
+                                "The rows wait behind %s, the oldest of %s. The rows of a key run one at a time."
                                         .formatted(
                                                 Plural.of(Math.max(1, front.keys()), "row"), SafeText.of(row.name())))
                         .run(trace))

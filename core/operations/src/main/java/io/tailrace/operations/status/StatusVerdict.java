@@ -282,7 +282,8 @@ public record StatusVerdict(Concern headline, List<Concern> others, FlowReport f
                                                     suffix,
                                                     Amounts.number(alarm.missing()),
                                                     Amounts.number(alarm.doubled())),
-                                    "Upkeep has found them. List them with their remedies, mend them, and verify again.")
+                                    "Upkeep's verification found these rows. List the rows with their"
++ " remedies, fix them, and verify again.")
                             .run("tailrace verify --since " + alarm.since())));
             if (config.verify().every().isZero()) {
                 return;

@@ -36,7 +36,7 @@ final class YamlAdvice {
             Map.entry("(TAB)", "has a tab; use spaces"),
             Map.entry("escape", "a backslash in double quotes begins an escape; " + QUOTE),
             Map.entry("quoted scalar", "has no closing quote; add it"),
-            Map.entry("simple key", "is not a key with a value; write key: value, with a space after the colon"),
+            Map.entry("simple key", "is not a setting with a value; write name: value, with a space after the colon"),
             Map.entry(
                     "mapping values",
                     "has an unexpected colon; check the indentation and that the line above has a space after the colon, or "
@@ -66,7 +66,7 @@ final class YamlAdvice {
                 .filter(entry -> message.contains(entry.getKey()))
                 .map(Map.Entry::getValue)
                 .findFirst()
-                .orElse("does not continue the lines above; indent the keys of one section equally, or " + QUOTE);
+                .orElse("does not continue the lines above; indent the settings of one section equally, or " + QUOTE);
         return new Problem("", OptionalInt.of(line), advice);
     }
 

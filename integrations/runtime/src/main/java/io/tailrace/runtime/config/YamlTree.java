@@ -51,7 +51,7 @@ public record YamlTree(Map<String, ?> root, Map<String, Integer> lines) {
             return new YamlTree(Map.of(), Map.of());
         }
         if (!(documents.get(0) instanceof MappingNode top)) {
-            throw new InvalidConfigException(name + ": must contain one key per line, such as 'namespace: shop'");
+            throw new InvalidConfigException(name + ": must contain one setting per line, such as 'namespace: shop'");
         }
         TreeBuilder builder = new TreeBuilder(name);
         Map<String, @Nullable Object> root = builder.mapping("", top);
@@ -119,7 +119,7 @@ public record YamlTree(Map<String, ?> root, Map<String, Integer> lines) {
                     report(
                             path,
                             entry.getKeyNode(),
-                            "has a list or {{…}} as a key; fill in the template, or " + YamlAdvice.QUOTE);
+                            "has a list or {{…}} as the name of a setting; fill in the template, or " + YamlAdvice.QUOTE);
                 } else if (key.getTag().equals(Tag.MERGE)) {
                     merged.addAll(
                             entry.getValueNode() instanceof SequenceNode sequence
@@ -212,7 +212,7 @@ public record YamlTree(Map<String, ?> root, Map<String, Integer> lines) {
         private boolean validate(String path, Node node) {
             if (++visited > MAX_NODES) {
                 throw new InvalidConfigException(
-                        "%s: expands to more than %d keys and values; use fewer aliases".formatted(name, MAX_NODES));
+                        "%s: expands to more than %d names and values; use fewer aliases".formatted(name, MAX_NODES));
             }
             int before = problems.size();
             if (node.isTwoStepsConstruction()) {

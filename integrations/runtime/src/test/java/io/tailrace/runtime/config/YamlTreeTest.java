@@ -88,6 +88,6 @@ class YamlTreeTest {
                 .hasMessageNotContaining("s3cret");
         assertThatThrownBy(() -> YamlTree.parse("f.yml", "- a\n- b\n"))
                 .isInstanceOf(InvalidConfigException.class)
-                .hasMessageStartingWith("f.yml: must contain one key per line");
+                .hasMessageStartingWith("f.yml: must contain one setting per line");
     }
 }

@@ -139,7 +139,7 @@ class ContractPipelineTest {
             UUID bad = shop.app.insertEvent(SOLD, null, 11);
             assertThat(dispatchFast(shop, bad)).isEqualTo(FastPath.Outcome.NOT_TAKEN);
             awaitDeadLetter(shop, "");
-            assertThat(shop.parts.run("trace " + bad)).contains("contracts publish if its topic is encoded");
+            assertThat(shop.parts.run("trace " + bad)).contains("contracts publish if the topic is encoded");
 
             // The letter has no payload, because the contract has a secret. The mended row must not be checked instead.
             stack.execute("UPDATE tailrace.outbox SET payload = '{\"n\": 1}'");

@@ -59,7 +59,7 @@ class InboundOperationsTest {
                     pipeline.admin,
                     stack.bootstrapServers(),
                     pipeline.parts.topics().inboundEvents());
-            assertThat(pipeline.parts.run("status")).contains("sender: waiting.", "It does not exist.");
+            assertThat(pipeline.parts.run("status")).contains("sender: waiting.", "The topic does not exist.");
             assertThat(pipeline.parts.runFailing("subscriptions seek shop --to latest"))
                     .contains("does not exist");
             assertThat(pipeline.parts.runFailing("subscriptions seek crm --to latest"))
