@@ -12,7 +12,8 @@ final class DevPorts {
     @Option(
             names = "--postgres-port",
             paramLabel = "<port>",
-            description = "PostgreSQL's port (default: " + DevConfig.POSTGRES_PORT + ", or a free port if that is in use).")
+            description =
+                    "PostgreSQL's port (default: " + DevConfig.POSTGRES_PORT + ", or a free port if that is in use).")
     @Nullable
     Integer postgres;
 
@@ -26,7 +27,8 @@ final class DevPorts {
     @Option(
             names = "--http-port",
             paramLabel = "<port>",
-            description = "The port for metrics and health (default: " + DevConfig.HTTP_PORT + ", or a free port if that is in use).")
+            description = "The port for metrics and health (default: " + DevConfig.HTTP_PORT
+                    + ", or a free port if that is in use).")
     @Nullable
     Integer http;
 

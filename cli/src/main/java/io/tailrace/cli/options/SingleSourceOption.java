@@ -18,7 +18,7 @@ public final class SingleSourceOption extends ConfigOption {
             names = "--source",
             paramLabel = "<name>",
             description = "The name of the source, if there are several. A source's name defaults to the name"
-+ " of its database.")
+                    + " of its database.")
     private @Nullable String name;
 
     @Override

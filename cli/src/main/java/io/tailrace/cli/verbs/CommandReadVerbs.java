@@ -60,7 +60,7 @@ final class CommandReadVerbs {
             description = {
                 "Count commands by state.",
                 "The pending count is the sum of the states from due to paused. Each limit for which"
-+ " commands wait gets a further line.",
+                        + " commands wait gets a further line.",
                 "In JSON, the counts are in the field states. The other numeric fields are sums of several states."
             },
             footer = {"  tailrace commands count --name 'billing.*'"})

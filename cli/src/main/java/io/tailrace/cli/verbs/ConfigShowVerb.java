@@ -24,8 +24,8 @@ import picocli.CommandLine.Parameters;
         description = {
             "Print the effective configuration, without secrets.",
             "Says where each value that is not in the file comes from. Loads the handler jars, and reads"
-+ " this shell's variables. Connects to no server, so it does not show the values that are"
-+ " adjusted to the Kafka cluster at startup."
+                    + " this shell's variables. Connects to no server, so it does not show the values that are"
+                    + " adjusted to the Kafka cluster at startup."
         },
         footer = {"  tailrace config show", "  tailrace config show executor.retry"})
 final class ConfigShowVerb extends Verb.WithOutput {
@@ -42,8 +42,8 @@ final class ConfigShowVerb extends Verb.WithOutput {
                 .filter(setting -> setting.key().contains(wanted))
                 .toList();
         if (settings.isEmpty()) {
-            throw new UsageError(
-                    "no setting of %s contains '%s'; omit the text to see all settings".formatted(config.file(), wanted));
+            throw new UsageError("no setting of %s contains '%s'; omit the text to see all settings"
+                    .formatted(config.file(), wanted));
         }
         if (output.isJson()) {
             output.printJson(settings.stream().map(ConfigShowVerb::json).toList());

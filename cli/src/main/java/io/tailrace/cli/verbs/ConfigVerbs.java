@@ -114,11 +114,10 @@ public final class ConfigVerbs extends Verb.Group {
             } catch (URISyntaxException e) {
                 // Reported below, like a name that is not ASCII.
             }
-            return Optional.of(
-                    ("ce_source '%s' is not a URI reference, so consumers that parse CloudEvents"
-+ " will reject every event. Set source.name before the first db migrate; it"
-+ " cannot be changed afterwards")
-                            .formatted(source.ceSource()));
+            return Optional.of(("ce_source '%s' is not a URI reference, so consumers that parse CloudEvents"
+                            + " will reject every event. Set source.name before the first db migrate; it"
+                            + " cannot be changed afterwards")
+                    .formatted(source.ceSource()));
         }
 
         private static OutputRow row(Problem problem) {

@@ -169,7 +169,7 @@ public final class DbVerbs extends Verb.Group {
             description = {
                 "Print the SQL that `db migrate` runs on an empty database, for psql. Opens no connections.",
                 "With --only tables, prints a single statement for your own migration tool, and needs no"
-+ " configuration. That statement also upgrades existing tables."
+                        + " configuration. That statement also upgrades existing tables."
             },
             footer = {
                 "  tailrace db script --only tables > tailrace.sql",
@@ -291,10 +291,9 @@ public final class DbVerbs extends Verb.Group {
         @Option(
                 names = "--only",
                 paramLabel = "<part>",
-                description =
-                        "Leave out the publication and the replication slot. `tables` covers all tables"
-+ " and functions, which is enough for tests. `inbox` covers only the objects that a"
-+ " consumer's own database needs.")
+                description = "Leave out the publication and the replication slot. `tables` covers all tables"
+                        + " and functions, which is enough for tests. `inbox` covers only the objects that a"
+                        + " consumer's own database needs.")
         private @Nullable SchemaPart only;
 
         @Option(

@@ -47,15 +47,17 @@ final class DeadLetterFilterOptions {
     @Mixin
     private final TenantOption tenant = new TenantOption();
 
-    @Option(names = "--error", paramLabel = "<error id>", description = "Only this error id, which `dlq groups` prints.")
+    @Option(
+            names = "--error",
+            paramLabel = "<error id>",
+            description = "Only this error id, which `dlq groups` prints.")
     private @Nullable String error;
 
     @Option(
             names = "--text",
             paramLabel = "<text>",
-            description =
-                    "Only dead letters with this text in the id, name, key, reason or first line of the"
-+ " outermost error. Ignores case.")
+            description = "Only dead letters with this text in the id, name, key, reason or first line of the"
+                    + " outermost error. Ignores case.")
     private @Nullable String text;
 
     @Option(names = "--limit", paramLabel = "<n>", description = "Only the first <n> dead letters of each channel.")

@@ -24,7 +24,7 @@ import picocli.CommandLine.Mixin;
         description = {
             "Count dead letters by cause.",
             "The dead letters of a group have the same name, reason and root cause, ignoring ids and"
-+ " numbers in the error. Pass a group's error id to --error to select its dead letters.",
+                    + " numbers in the error. Pass a group's error id to --error to select its dead letters.",
             "TENANTS has the three tenants with the most rows in the group. The JSON output lists all tenants."
         },
         footer = {"  tailrace dlq groups --since 2h", "  tailrace dlq groups --tenant north"})

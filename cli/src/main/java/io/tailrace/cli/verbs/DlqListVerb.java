@@ -31,7 +31,7 @@ import picocli.CommandLine.Option;
         description = {
             "List dead letters, without their payloads.",
             "If a dead letter stops its key, BEHIND is the number of newer rows that wait until the dead"
-+ " letter is replayed, skipped or discarded. --since and --until refer to the last failure."
+                    + " letter is replayed, skipped or discarded. --since and --until refer to the last failure."
         },
         footer = {
             "  tailrace dlq list",

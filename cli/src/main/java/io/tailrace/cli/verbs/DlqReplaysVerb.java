@@ -72,15 +72,17 @@ final class DlqReplaysVerb extends Verb.WithOutput {
     @Option(names = "--stop", paramLabel = "<id>", description = "Stop this replay. Rows already replayed still run.")
     private @Nullable String stop;
 
-    @Option(names = "--continue", paramLabel = "<id>", description = "Continue this replay in this process, and wait until it ends.")
+    @Option(
+            names = "--continue",
+            paramLabel = "<id>",
+            description = "Continue this replay in this process, and wait until it ends.")
     private @Nullable String resume;
 
     @Option(
             names = "--retry",
             paramLabel = "<id>",
-            description =
-                    "Retry the rows that failed again in this replay, at most the last ten, and wait for"
-+ " their results.")
+            description = "Retry the rows that failed again in this replay, at most the last ten, and wait for"
+                    + " their results.")
     private @Nullable String retry;
 
     @Mixin

@@ -82,9 +82,8 @@ public final class DlqVerbs extends Verb.Group {
 
         @Option(
                 names = "--steps",
-                description =
-                        "Replay in steps of 1, 10, 100 and then 500 rows. Wait for each step's results,"
-+ " and halt if a row fails again.")
+                description = "Replay in steps of 1, 10, 100 and then 500 rows. Wait for each step's results,"
+                        + " and halt if a row fails again.")
         private boolean steps;
 
         @Override
@@ -179,7 +178,7 @@ public final class DlqVerbs extends Verb.Group {
                 paramLabel = "<row id>",
                 arity = "0..*",
                 description = "The row ids. If several rows share an id, give the letter id that `dlq list`"
-+ " prints. Optional with a filter.")
+                        + " prints. Optional with a filter.")
         List<String> rowIds = List.of();
 
         @Mixin

@@ -27,9 +27,9 @@ import picocli.CommandLine.Parameters;
         description = {
             "Unblock an ordering key whose executor was killed.",
             "Ends the lease of an external handler or webhook on a command or event now, as if the lease"
-+ " had expired. This counts as a failed attempt, and the executor that held the lease can no"
-+ " longer store its result. The verb cannot tell whether the work is still running, so check"
-+ " that first. Exits with 1 if a row has no lease."
+                    + " had expired. This counts as a failed attempt, and the executor that held the lease can no"
+                    + " longer store its result. The verb cannot tell whether the work is still running, so check"
+                    + " that first. Exits with 1 if a row has no lease."
         },
         footer = {"  tailrace end-lease 0190b7a0-0000-7000-8000-000000000001 --why 'worker-3 ran out of memory'"})
 @SuppressWarnings("NullAway.Init") // by picocli

@@ -35,7 +35,7 @@ public final class EngineVerbs extends Verb.Group {
             name = "check",
             description = {
                 "Report problems with the replication slot, position, publication or server that would"
-+ " keep the engine from starting,",
+                        + " keep the engine from starting,",
                 "and tables from `db move-in` that are not published.",
                 "Changes nothing, and is safe while an engine runs."
             })
@@ -66,7 +66,7 @@ public final class EngineVerbs extends Verb.Group {
             name = "recover",
             description = {
                 "Repair the replication slot and the stored position after an engine refused to start"
-+ " because rows may not have been captured.",
+                        + " because rows may not have been captured.",
                 "First stop all engines of the slot, unless they already refuse to start.",
                 "Safe to interrupt and repeat: no row is published twice."
             },

@@ -30,7 +30,7 @@ import picocli.CommandLine.Option;
         description = {
             "List the blocked ordering keys, and why they wait.",
             "TENANT is the tenant of the key's first row. --tenant also finds a key in which the tenant's"
-+ " rows wait behind another tenant's row."
+                    + " rows wait behind another tenant's row."
         },
         footer = {"  tailrace keys --key order-42", "  tailrace keys --tenant north"})
 public final class KeysVerb extends Verb.WithOutput {

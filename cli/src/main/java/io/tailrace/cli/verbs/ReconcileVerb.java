@@ -25,7 +25,7 @@ import picocli.CommandLine.Option;
             "Send unfinished rows again after PostgreSQL or Kafka lost data.",
             "Safe to interrupt and repeat. If the engine refuses to start, run `engine recover` first.",
             "If applications write meanwhile, a new command can overtake a waiting command that has the"
-+ " same ordering key and due time."
+                    + " same ordering key and due time."
         },
         footer = {
             "  tailrace reconcile --since 2h --dry-run",
@@ -44,11 +44,10 @@ public final class ReconcileVerb extends Verb.OnOneSource {
             names = "--since",
             paramLabel = "<time>",
             converter = TimeWindowOptions.TimeConverter.class,
-            description =
-                    "Also send the events without an inbox row that were committed since an instant or an"
-+ " age (2h). This includes events from before a subscription or its pattern began, but"
-+ " no event that was refused or discarded. Choose a time before every event that is"
-+ " still unhandled, or newer events overtake the unhandled ones.")
+            description = "Also send the events without an inbox row that were committed since an instant or an"
+                    + " age (2h). This includes events from before a subscription or its pattern began, but"
+                    + " no event that was refused or discarded. Choose a time before every event that is"
+                    + " still unhandled, or newer events overtake the unhandled ones.")
     private @Nullable Instant since;
 
     @Option(names = "--subscription", paramLabel = "<name>", description = "Only this subscription, and no commands.")

@@ -25,7 +25,7 @@ import picocli.CommandLine.Option;
         description = {
             "List events and commands, finished or not, newest first.",
             "Covers the last 24 hours unless --since is given. Events written with emit are in no table;"
-+ " use `trace` to find them."
+                    + " use `trace` to find them."
         },
         footer = {
             "  tailrace rows --name 'sales.*' --tenant north --since 02:00",

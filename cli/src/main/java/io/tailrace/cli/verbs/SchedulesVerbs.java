@@ -145,7 +145,7 @@ public final class SchedulesVerbs extends Verb.Group {
             description = {
                 "Insert a schedule's command once more, even if the schedule is paused.",
                 "The regular runs are not affected. Fails while an earlier command is pending, unless the"
-+ " schedule allows overlap."
+                        + " schedule allows overlap."
             },
             footer = {"  tailrace schedules run-now report"})
     static final class RunNowVerb extends ChangeVerb {

@@ -33,8 +33,8 @@ final class SchemaSteps {
             names = "--unsigned-messages",
             paramLabel = "<policy>",
             description = "accept or refuse WAL messages that applications write with pg_logical_emit_message."
-+ " A new installation refuses them; an upgraded installation accepts them until you"
-+ " choose refuse.")
+                    + " A new installation refuses them; an upgraded installation accepts them until you"
+                    + " choose refuse.")
     private @Nullable Unsigned unsigned;
 
     /** @throws UsageError if a step needs tables outside the scope */

@@ -29,7 +29,7 @@ import picocli.CommandLine.TypeConversionException;
         description = {
             "Set the position from which the receiver reads another service's topics.",
             "Also resumes topics that the receiver refused to read. Works before the first start, and"
-+ " while executors run."
+                    + " while executors run."
         },
         footer = {
             "  tailrace subscriptions seek shop --to earliest --dry-run",
@@ -62,7 +62,10 @@ final class SeekVerb extends Verb.OnOneSource {
                     + " They may take effect twice, and after newer events.")
     private boolean acceptsRepeats;
 
-    @Option(names = "--topic", paramLabel = "<topic>", description = "Only this topic (default: all topics of the inbound).")
+    @Option(
+            names = "--topic",
+            paramLabel = "<topic>",
+            description = "Only this topic (default: all topics of the inbound).")
     private @Nullable String topic;
 
     @Option(names = "--dry-run", description = "Show the new positions; nothing is written.")

@@ -51,7 +51,7 @@ import picocli.CommandLine.Mixin;
             "",
             "Reads PostgreSQL and Kafka directly, so it works while Tailrace is down. Unreadable values are \"unknown\".",
             "Exits with 1 if a value cannot be read, an engine would refuse to start, or a `db move-in`"
-+ " table is not published.",
+                    + " table is not published.",
             "The verdict does not change the exit code. Scripts find it in .verdict.level of -o json."
         })
 public final class StatusVerb extends Verb.WithOutput {

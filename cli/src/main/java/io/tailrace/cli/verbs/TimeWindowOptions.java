@@ -19,10 +19,9 @@ final class TimeWindowOptions {
             names = "--since",
             paramLabel = "<time>",
             converter = TimeCheck.class,
-            description =
-                    "Only at or after this time: an age (1h30m, 7d), 02:00, yesterday, 2030-01-31 02:00,"
-+ " or a timestamp from a log. A time without a zone is in the terminal's time zone. A"
-+ " date alone means 00:00 UTC.")
+            description = "Only at or after this time: an age (1h30m, 7d), 02:00, yesterday, 2030-01-31 02:00,"
+                    + " or a timestamp from a log. A time without a zone is in the terminal's time zone. A"
+                    + " date alone means 00:00 UTC.")
     private @Nullable String since;
 
     @Option(

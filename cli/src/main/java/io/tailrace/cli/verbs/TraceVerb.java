@@ -33,8 +33,8 @@ import picocli.CommandLine.Parameters;
         description = {
             "Show what happened to an ordering key or id, and what is stuck.",
             "Shows the matching events and commands and all rows that they caused. Searches the last 24"
-+ " hours unless --since is given; a row id is found at any age. Exits with 1 if nothing is"
-+ " found. A search for anything but a row id also exits with 1 if a server cannot be read."
+                    + " hours unless --since is given; a row id is found at any age. Exits with 1 if nothing is"
+                    + " found. A search for anything but a row id also exits with 1 if a server cannot be read."
         },
         footer = {
             "  tailrace trace customer-4711 --since 7d",
@@ -61,7 +61,7 @@ public final class TraceVerb extends Verb.WithOutput {
     @Option(
             names = "--payload",
             description = "For a row id, also print the payload, all headers and the full errors, with secrets"
-+ " redacted.")
+                    + " redacted.")
     private boolean payload;
 
     @Override
@@ -88,11 +88,12 @@ public final class TraceVerb extends Verb.WithOutput {
     private String whyEmpty(Story story) {
         String wanted = SafeText.of(story.text());
         if (!story.asTenant().equals(Story.AsTenant.NOTHING)) {
-            return "'%s' is a tenant, but trace searches for one ordering key or id. %s".formatted(wanted, listsOfTenant(story));
+            return "'%s' is a tenant, but trace searches for one ordering key or id. %s"
+                    .formatted(wanted, listsOfTenant(story));
         }
         if (!story.coverage().gaps().isEmpty()) {
             return ("could not look everywhere for '%s', so matching rows may exist: fix the causes"
-+ " above, and try again")
+                            + " above, and try again")
                     .formatted(wanted);
         }
         String next = story.similarKeys().isEmpty()

@@ -46,7 +46,7 @@ import picocli.CommandLine.Option;
         description = {
             "Compare the tables with the topics, and list missing or duplicated rows.",
             "Safe while the parts run. Exits with 1 if a row is wrong, and otherwise with 3 if the check"
-+ " was incomplete."
+                    + " was incomplete."
         },
         footer = {
             "  tailrace verify --since 1h",
@@ -91,7 +91,7 @@ public final class VerifyVerb extends Verb.WithOutput {
     @Option(
             names = "--scan",
             description = "Scan whole tables for uncaptured rows that no index finds. By default, only 256 MiB"
-+ " of each table are scanned.")
+                    + " of each table are scanned.")
     private boolean scan;
 
     @Option(
@@ -100,7 +100,9 @@ public final class VerifyVerb extends Verb.WithOutput {
             description = "A further destination to search for events without an audit record; may be repeated.")
     private List<String> alsoTopics = List.of();
 
-    @Option(names = "--resend", description = "Resend the events that are missing from a destination, with their original ids.")
+    @Option(
+            names = "--resend",
+            description = "Resend the events that are missing from a destination, with their original ids.")
     private boolean resend;
 
     @Option(

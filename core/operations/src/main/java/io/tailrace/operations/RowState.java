@@ -67,19 +67,21 @@ public enum RowState {
     /** Says what an operator can do about a row that is stuck in this state; empty for a state that is never stuck. */
     public String remedy() {
         return switch (this) {
-            case STOPPED -> "Later rows wait behind a dead letter. Fix the cause and replay the dead letter, or"
-+ " skip it.";
-            case DEAD -> "The row is in the dead letter queue, and is not retried automatically. Fix the"
-+ " cause, then replay the row.";
+            case STOPPED ->
+                "Later rows wait behind a dead letter. Fix the cause and replay the dead letter, or skip it.";
+            case DEAD ->
+                "The row will not be retried automatically. Fix the"
+                        + " cause, then replay the row.";
             case UNDELIVERABLE ->
                 "The topic is missing, or the router cannot write to it. Create the topic, grant the"
-+ " router write access, or correct the route. The events follow at their next retry.";
+                        + " router write access, or correct the route. The events follow at their next retry.";
             case PAUSED ->
                 "The row runs when the pause ends. See who or what paused the name, and why."
                         + " If the name has no handler, deploy the handler, or check the name's spelling.";
             case RETRYING -> "The row will be retried automatically.";
-            case LIMITED -> "The row runs when the rate limit or concurrency limit allows. If that takes too"
-+ " long, raise the limit.";
+            case LIMITED ->
+                "The row runs when the rate limit or concurrency limit allows. If that takes too"
+                        + " long, raise the limit.";
             case BLOCKED -> "The row waits for an earlier row of its ordering key.";
             case UNROUTED -> "No router has read the event yet. Check that a router is running and keeps up.";
             case UNKNOWN -> "The row was not found in Kafka. Check that the engine is running and keeps up.";
@@ -87,7 +89,7 @@ public enum RowState {
                 "Unless the subscription is newer than the event, check that its executor runs and keeps up.";
             case RUNNING ->
                 "The row became due over a minute ago, and is running now. If the row does not finish,"
-+ " check what its handler is waiting for.";
+                        + " check what its handler is waiting for.";
             case DUE -> "The row has been due for over a minute. Check that all parts are running and keep up.";
             case SCHEDULED, PASSED, DELIVERED, COMPLETED, CANCELLED -> "";
         };

@@ -132,7 +132,7 @@ final class DeadLetterPlanner {
         Bytes key = record.key();
         LOG.error(
                 "Dead letter: rowId={} key={} reason={} attempts={} name={} stage={} topic={}; the row"
-+ " stays in the dead letter queue until it is replayed or discarded",
+                        + " stays in the dead letter queue until it is replayed or discarded",
                 SafeText.of(rowId),
                 SafeText.of(key == null ? "" : key.utf8()),
                 cause.reason(),

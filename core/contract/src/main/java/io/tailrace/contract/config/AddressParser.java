@@ -18,7 +18,7 @@ final class AddressParser {
 
     static final String URL_NOT_ALLOWED =
             "must not be a URL or connection string; use the settings host, port, database, user,"
-+ " password and sslmode";
+                    + " password and sslmode";
 
     static final ValueType<String> DATABASE_HOST =
             new ValueType<>(KeyDefinition.Kind.TEXT, "text", text -> parseHost(text, URL_NOT_ALLOWED), text -> text);
@@ -48,7 +48,8 @@ final class AddressParser {
             throw new InvalidValueException(urlError);
         }
         if (ENDS_IN_PORT.matcher(host).matches()) {
-            throw new InvalidValueException("ends in a port; write the host alone, and put the number in the setting port");
+            throw new InvalidValueException(
+                    "ends in a port; write the host alone, and put the number in the setting port");
         }
         return host;
     }

@@ -35,7 +35,7 @@ public final class ConfigKeys {
 
     private static final String ATTEMPTS_DESCRIPTION =
             "The row becomes a dead letter when this many attempts have failed. With more attempts, a row"
-+ " survives a longer fault, but blocks its ordering key for longer.";
+                    + " survives a longer fault, but blocks its ordering key for longer.";
     private static final String ROUTER_ATTEMPTS_DESCRIPTION =
             "How often the router tries an event that has no route. Values above 2 act"
                     + " like 2. An event whose destination is unavailable uses no attempts, and waits without limit.";
@@ -44,9 +44,9 @@ public final class ConfigKeys {
             "namespace",
             ValueType.TEXT,
             ("The prefix of the names of topics and consumer groups, and a part of the names of"
-+ " replication slots, so that installations can share servers. Use 1 to %d characters"
-+ " of a-z, 0-9, `_` and `-`, beginning with a letter. The namespace cannot be changed"
-+ " later.")
+                            + " replication slots, so that installations can share servers. Use 1 to %d characters"
+                            + " of a-z, 0-9, `_` and `-`, beginning with a letter. The namespace cannot be changed"
+                            + " later.")
                     .formatted(Namespace.MAX_LENGTH));
 
     static final ConfigKey<String> SOURCE_NAME = optional(
@@ -54,9 +54,9 @@ public final class ConfigKeys {
             ValueType.TEXT,
             "the database",
             ("Identifies this database in the names of its replication slot, publication and"
-+ " consumer groups, and in the header `ce_source`. Use 1 to %d letters, digits, `_`,"
-+ " `-` and `.`. The name cannot be changed later. If you rename the database, set the"
-+ " old name here.")
+                            + " consumer groups, and in the header `ce_source`. Use 1 to %d letters, digits, `_`,"
+                            + " `-` and `.`. The name cannot be changed later. If you rename the database, set the"
+                            + " old name here.")
                     .formatted(SourceConfig.MAX_NAME_LENGTH));
     static final ConfigKey<String> SOURCE_HOST = add(ConfigKey.of(
                     "source.host",
@@ -65,8 +65,8 @@ public final class ConfigKeys {
                     "The name or address of the PostgreSQL server. The engine needs a direct connection, while the"
                             + " other parts may go through a connection pooler.")
             .unless(FROM_POOL));
-    static final ConfigKey<Integer> SOURCE_PORT =
-            add(ConfigKey.of("source.port", ValueType.NUMBER.between(1, 65_535), 5432, "The port of the PostgreSQL server.")
+    static final ConfigKey<Integer> SOURCE_PORT = add(
+            ConfigKey.of("source.port", ValueType.NUMBER.between(1, 65_535), 5432, "The port of the PostgreSQL server.")
                     .unless(FROM_POOL));
     static final ConfigKey<String> SOURCE_DATABASE = required(
             "source.database",
@@ -79,7 +79,7 @@ public final class ConfigKeys {
             "source.password",
             ValueType.TEXT,
             "The role's password. Write `${file:/path}` to keep the password out of the configuration."
-+ " Each login reads the file again, so rotating the password needs no restart.");
+                    + " Each login reads the file again, so rotating the password needs no restart.");
     static final ConfigKey<String> SOURCE_SSL_MODE = add(ConfigKey.of(
                     "source.sslmode",
                     ValueType.oneOf(List.of("disable", "allow", "prefer", "require", "verify-ca", "verify-full")),
@@ -93,7 +93,7 @@ public final class ConfigKeys {
                     ValueType.TEXT,
                     "",
                     "The certificate authorities (CAs) that may sign the server's certificate: a PEM"
-+ " file, or `system` for the JVM's truststore."),
+                            + " file, or `system` for the JVM's truststore."),
             key(
                     "source.sslcert",
                     ValueType.TEXT,
@@ -158,48 +158,48 @@ public final class ConfigKeys {
                     ValueType.NUMBER.between(1, 1000),
                     3,
                     "The number of partitions of the topics that carry rows. Routers and executors share"
-+ " their work by partition, so this number limits how many of them can work in"
-+ " parallel. Only `topics grow` can raise the number later. New destination topics get"
-+ " the same number if you set it, and otherwise at least 12 partitions.")
+                            + " their work by partition, so this number limits how many of them can work in"
+                            + " parallel. Only `topics grow` can raise the number later. New destination topics get"
+                            + " the same number if you set it, and otherwise at least 12 partitions.")
             .unless("the namespace exists with another count"));
     static final ConfigKey<Integer> REPLICATION = add(ConfigKey.of(
                     "topics.replication",
                     ValueType.NUMBER.between(1, 32),
                     3,
                     "The replication factor: how many brokers hold a replica of each new topic. Lower it"
-+ " only for a cluster with fewer brokers.")
+                            + " only for a cluster with fewer brokers.")
             .unless("the cluster has a single node, which gets 1"));
     static final ConfigKey<Integer> MIN_INSYNC_REPLICAS = add(ConfigKey.of(
                     "topics.min-insync-replicas",
                     ValueType.NUMBER.between(1, 32),
                     2,
                     "Kafka's `min.insync.replicas`: how many replicas must be in sync for a write to"
-+ " succeed. The value must not exceed `topics.replication`. If the two are equal,"
-+ " writes wait while any broker with a replica is down. With 1, the loss of one broker"
-+ " can lose rows.")
+                            + " succeed. The value must not exceed `topics.replication`. If the two are equal,"
+                            + " writes wait while any broker with a replica is down. With 1, the loss of one broker"
+                            + " can lose rows.")
             .unless("topics have only one copy"));
     static final ConfigKey<Boolean> AUTO_CREATE = key(
             "topics.auto-create",
             ValueType.BOOLEAN,
             true,
             "Whether Tailrace creates missing topics, including destinations. Turn it off if another tool"
-+ " manages your topics. At startup, Tailrace then prints the commands that create the missing"
-+ " internal topics.");
+                    + " manages your topics. At startup, Tailrace then prints the commands that create the missing"
+                    + " internal topics.");
     static final ConfigKey<Long> MAX_MESSAGE_BYTES = key(
             "topics.max-message-bytes",
             ValueType.SIZE.between(64L << 10, 64L << 20),
             1L << 20,
             "The maximum size of a Kafka message, including its record key and headers. A larger event"
-+ " becomes a dead letter. Topics whose records gain headers, such as retry, redelivery and dead"
-+ " letter topics, accept 64KiB more.");
+                    + " becomes a dead letter. Topics whose records gain headers, such as retry, redelivery and dead"
+                    + " letter topics, accept 64KiB more.");
     static final ConfigKey<Duration> RAW_RETENTION = key(
             "topics.raw-retention",
             ValueType.DURATION.between(Duration.ofDays(14), Duration.ofDays(3650)),
             Duration.ofDays(30),
             "The retention time of the raw topics, the commands topic, the audit feed and the"
-+ " destinations that Tailrace creates. A recovery or rerun can look back only this far, so keep"
-+ " the time at least as long as `retention.done`. A longer time needs more disk space on the"
-+ " brokers.");
+                    + " destinations that Tailrace creates. A recovery or rerun can look back only this far, so keep"
+                    + " the time at least as long as `retention.done`. A longer time needs more disk space on the"
+                    + " brokers.");
     static final ConfigKey<Boolean> HISTORY = key(
             "topics.history",
             ValueType.BOOLEAN,
@@ -212,24 +212,24 @@ public final class ConfigKeys {
             ValueType.oneOf(OutboxMode.class),
             OutboxConfig.DEFAULT.mode(),
             "How events are written by handlers, and by the client of an application that embeds"
-+ " Tailrace. `table` inserts a row. `message` writes only to the WAL. That leaves nothing to"
-+ " vacuum, but you cannot query the events, or recover them if the replication slot is lost."
-+ " The engine captures both forms in either mode.");
+                    + " Tailrace. `table` inserts a row. `message` writes only to the WAL. That leaves nothing to"
+                    + " vacuum, but you cannot query the events, or recover them if the replication slot is lost."
+                    + " The engine captures both forms in either mode.");
 
     static final ConfigKey<Duration> POLL_INTERVAL = optional(
             "engine.poll-interval",
             ValueType.DURATION.between(Duration.ofMillis(1), Duration.ofSeconds(5)),
             "adapts to the load",
             "How long the engine waits for more rows before it sends a batch that is not full. By"
-+ " default, the engine sends a row at once, and adapts the pause after each Kafka commit to how"
-+ " long its commits take. Set an interval only to have fewer Kafka transactions, at the cost of"
-+ " latency.");
+                    + " default, the engine sends a row at once, and adapts the pause after each Kafka commit to how"
+                    + " long its commits take. Set an interval only to have fewer Kafka transactions, at the cost of"
+                    + " latency.");
     static final ConfigKey<Integer> MAX_BATCH_SIZE = key(
             "engine.max-batch-size",
             ValueType.NUMBER.between(1, 100_000),
             2048,
             "The maximum number of rows in a batch. The engine commits each batch in one Kafka"
-+ " transaction. Larger batches need fewer commits for a backlog, but more memory.");
+                    + " transaction. Larger batches need fewer commits for a backlog, but more memory.");
     static final ConfigKey<Integer> MAX_QUEUE_SIZE = key(
             "engine.max-queue-size",
             ValueType.NUMBER.between(2, 1_000_000),
@@ -241,14 +241,14 @@ public final class ConfigKeys {
             ValueType.SIZE.between(1L << 20, 1L << 34),
             64L << 20,
             "The maximum number of bytes that the engine reads ahead. This limits how much heap large"
-+ " payloads can use.");
+                    + " payloads can use.");
     static final ConfigKey<Duration> HEARTBEAT_INTERVAL = key(
             "engine.heartbeat-interval",
             ValueType.DURATION.between(Duration.ofMillis(100), Duration.ofMinutes(5)),
             Duration.ofSeconds(5),
             "How often the engine writes a heartbeat to the WAL. Heartbeats advance the replication slot"
-+ " while the tables are idle, so that PostgreSQL can drop old WAL. Heartbeats also show that"
-+ " change data capture works, so a longer interval delays the report of a stalled engine.");
+                    + " while the tables are idle, so that PostgreSQL can drop old WAL. Heartbeats also show that"
+                    + " change data capture works, so a longer interval delays the report of a stalled engine.");
     static final ConfigKey<Duration> ENGINE_STOP_TIMEOUT = key(
             "engine.stop-timeout",
             ValueType.DURATION.between(Duration.ofSeconds(1), Duration.ofSeconds(9)),
@@ -261,8 +261,8 @@ public final class ConfigKeys {
             ValueType.oneOf(Default.class),
             Default.CONTEXT,
             "What happens to events that match no routing rule. `context` sends them to"
-+ " `<namespace>.events.<first segment>`. `none` sends them to the dead letter queue, so that"
-+ " events reach only the topics that a rule names.");
+                    + " `<namespace>.events.<first segment>`. `none` sends them to the dead letter queue, so that"
+                    + " events reach only the topics that a rule names.");
     static final ConfigKey<Boolean> ROUTES_AUDIT = key(
             "router.routes.audit",
             ValueType.BOOLEAN,
@@ -274,9 +274,9 @@ public final class ConfigKeys {
             ValueType.oneOf(OnDeadLetter.class),
             OnDeadLetter.CONTINUE,
             "What happens to the later rows of an ordering key when a row goes to the dead letter queue."
-+ " With `continue`, the later rows proceed. With `halt-key`, they wait until an operator"
-+ " replays, skips or discards the dead letter. Use `halt-key` where no row may overtake a"
-+ " failed row, as in a ledger.");
+                    + " With `continue`, the later rows proceed. With `halt-key`, they wait until an operator"
+                    + " replays, skips or discards the dead letter. Use `halt-key` where no row may overtake a"
+                    + " failed row, as in a ledger.");
     static final ConfigKey<String> RULE_PATTERN = required(
             "router.routes.rules[].pattern",
             ValueType.TEXT,
@@ -287,7 +287,7 @@ public final class ConfigKeys {
             ValueType.TEXT,
             "the default route",
             "The topic to which these events go. The topic may contain the placeholders `{name}`,"
-+ " `{version}` and `{context}`, which is the first segment of the event's name.");
+                    + " `{version}` and `{context}`, which is the first segment of the event's name.");
     static final ConfigKey<String> RULE_LEGACY_TOPIC = key(
             "router.routes.rules[].legacy-topic",
             ValueType.TEXT,
@@ -299,8 +299,8 @@ public final class ConfigKeys {
             ValueType.PARTITION_KEY,
             PartitionKey.ORDERING_KEY,
             "Which value becomes the Kafka record key at the destination, and so chooses the partition."
-+ " With any value but the ordering key, order is guaranteed only among events with the same"
-+ " value. An event that lacks the value keeps its usual record key.");
+                    + " With any value but the ordering key, order is guaranteed only among events with the same"
+                    + " value. An event that lacks the value keeps its usual record key.");
     static final RetryKeys RULE_RETRY = retry(
             "router.routes.rules[].retry", RetryPolicy.EVENTS, ROUTER_ATTEMPTS_DESCRIPTION, "as in `router.retry`");
     static final ConfigKey<OnDeadLetter> RULE_ON_DEAD_LETTER = add(ROUTES_ON_DEAD_LETTER
@@ -324,9 +324,9 @@ public final class ConfigKeys {
             ValueType.DURATION.between(Duration.ofMillis(1), Duration.ofSeconds(30)),
             "adapts to the load",
             "The minimum time between two commits of the router. Consumers see events only after a"
-+ " commit. By default, the router commits as soon as it has routed what the engine committed,"
-+ " and adapts the pause between commits to how long its commits take. While it works through a"
-+ " backlog, the router extends the interval to as much as 200 ms.");
+                    + " commit. By default, the router commits as soon as it has routed what the engine committed,"
+                    + " and adapts the pause between commits to how long its commits take. While it works through a"
+                    + " backlog, the router extends the interval to as much as 200 ms.");
     static final ConfigKey<Integer> THREADS = key(
             "router.threads",
             ValueType.NUMBER.between(1, 64),
@@ -338,15 +338,15 @@ public final class ConfigKeys {
             ValueType.TEXT,
             ".tailrace/state",
             "The directory of the Kafka Streams state store, which is the router's local copy of"
-+ " scheduled and waiting rows. Each router needs its own directory. Use a disk that survives a"
-+ " restart, or the router must first rebuild the store from Kafka.");
+                    + " scheduled and waiting rows. Each router needs its own directory. Use a disk that survives a"
+                    + " restart, or the router must first rebuild the store from Kafka.");
     static final ConfigKey<String> INSTANCE_ID = add(ConfigKey.of(
                     "router.instance-id",
                     ValueType.TEXT,
                     "${HOSTNAME:-tailrace-1}",
                     "Identifies this router in its consumer group. Give each router its own id, and keep"
-+ " the id across restarts, so that a router that has crashed need not wait for its old"
-+ " session to expire.")
+                            + " the id across restarts, so that a router that has crashed need not wait for its old"
+                            + " session to expire.")
             .describing("the variable `HOSTNAME`, else tailrace-1"));
     static final ConfigKey<Boolean> STREAMS_ERROR_HEADERS = key(
             "router.streams-error-headers",
@@ -360,9 +360,9 @@ public final class ConfigKeys {
                     ValueType.NUMBER.between(1, 1000),
                     8,
                     "How many command handlers run at the same time for each source, not counting spare"
-+ " workers and the workers of external handlers. Each worker needs a database"
-+ " connection. More workers do not speed up a single key, because its commands run one"
-+ " at a time.")
+                            + " workers and the workers of external handlers. Each worker needs a database"
+                            + " connection. More workers do not speed up a single key, because its commands run one"
+                            + " at a time.")
             .unless("Spring's DataSource has too few connections"));
     static final RetryKeys EXECUTOR_RETRY = retry("executor.retry", RetryPolicy.COMMANDS, ATTEMPTS_DESCRIPTION, null);
     static final RetryKeys RETRY_BY_NAME = retry(
@@ -382,8 +382,8 @@ public final class ConfigKeys {
             ValueType.DURATION.between(Duration.ofMillis(100), Duration.ofSeconds(270)),
             Duration.ofSeconds(60),
             "How long a handler of a command or an event may run. A handler that runs longer is"
-+ " interrupted and its transaction is rolled back, which counts as a failed attempt. A handler"
-+ " keeps a transaction open, so use an external handler for long work.");
+                    + " interrupted and its transaction is rolled back, which counts as a failed attempt. A handler"
+                    + " keeps a transaction open, so use an external handler for long work.");
     static final ConfigKey<MissingHandler> ON_MISSING_HANDLER = add(ConfigKey.of(
                     "executor.on-missing-handler",
                     ValueType.oneOf(MissingHandler.class),
@@ -396,30 +396,30 @@ public final class ConfigKeys {
             ValueType.DURATION.between(Duration.ZERO, Duration.ofDays(3650)),
             "7d, or 0s if `on-missing-handler` is set",
             "How long rows whose name has no handler wait before they become dead letters. The wait"
-+ " covers restarts and late deployments. The timeout keeps a misspelt name from blocking"
-+ " ordering keys for ever.");
+                    + " covers restarts and late deployments. The timeout keeps a misspelt name from blocking"
+                    + " ordering keys for ever.");
     static final ConfigKey<String> SWITCHED_OFF = key(
             "executor.switched-off.*",
             ValueType.TEXT,
             "",
             "Keeps this process from running the commands of a name or pattern. The commands wait for"
-+ " another executor, without using attempts. The value is the reason that operators see.");
+                    + " another executor, without using attempts. The value is the reason that operators see.");
     static final ConfigKey<Duration> EXECUTOR_STOP_TIMEOUT = add(ConfigKey.of(
                     "executor.stop-timeout",
                     ValueType.DURATION.between(Duration.ZERO, Duration.ofMinutes(5)),
                     Duration.ofSeconds(3),
                     "How long a graceful shutdown waits for running handlers. Handlers that have not"
-+ " finished by then are interrupted, and their rows run again later. If you raise the"
-+ " timeout, also give the process more time before your supervisor kills it.")
+                            + " finished by then are interrupted, and their rows run again later. If you raise the"
+                            + " timeout, also give the process more time before your supervisor kills it.")
             .unless("Spring's timeout for a shutdown phase decides it"));
     static final ConfigKey<Duration> EXTERNAL_LEASE = key(
             "executor.external-lease",
             ValueType.DURATION.between(Duration.ofSeconds(1), Duration.ofHours(1)),
             ExecutorConfig.EXTERNAL_LEASE,
             "How long the lease of an external handler or webhook on a row lasts. The executor renews the"
-+ " lease each time that a third of this time has passed. If an executor dies, the row's"
-+ " ordering key waits until the lease expires. A shorter lease is lost more easily, and the row"
-+ " then runs again. A webhook's lease lasts at least until its request has timed out.");
+                    + " lease each time that a third of this time has passed. If an executor dies, the row's"
+                    + " ordering key waits until the lease expires. A shorter lease is lost more easily, and the row"
+                    + " then runs again. A webhook's lease lasts at least until its request has timed out.");
     static final ConfigKey<String> WEBHOOK_URL = add(new ConfigKey<>(
             "executor.webhooks.*.url",
             ValueType.TEXT,
@@ -427,20 +427,20 @@ public final class ConfigKeys {
             null,
             true,
             "The http or https URL to which each payload is posted. The URL is never printed, because it"
-+ " may contain a token."));
+                    + " may contain a token."));
     static final ConfigKey<Duration> WEBHOOK_TIMEOUT = key(
             "executor.webhooks.*.timeout",
             ValueType.DURATION.between(Duration.ofMillis(100), Duration.ofHours(1)),
             Duration.ofSeconds(10),
             "The longest time that a healthy endpoint takes to answer. After this time, the endpoint"
-+ " counts as overloaded, but the request gets a grace period of one minute, or six times the"
-+ " timeout if that is less. A request that is still unanswered then counts as a failed attempt.");
+                    + " counts as overloaded, but the request gets a grace period of one minute, or six times the"
+                    + " timeout if that is less. A request that is still unanswered then counts as a failed attempt.");
     static final ConfigKey<Duration> WEBHOOK_CONNECT_TIMEOUT = key(
             "executor.webhooks.*.connect-timeout",
             ValueType.DURATION.between(Duration.ofMillis(100), Duration.ofMinutes(1)),
             Duration.ofSeconds(5),
             "How long to wait for a connection. If no connection is made in this time, the endpoint"
-+ " counts as unavailable, and the row waits without using an attempt.");
+                    + " counts as unavailable, and the row waits without using an attempt.");
     static final ConfigKey<Duration> WEBHOOK_RETRY_AFTER = key(
             "executor.webhooks.*.retry-after",
             ValueType.DURATION.between(Duration.ofMillis(100), Duration.ofHours(1)),
@@ -460,22 +460,22 @@ public final class ConfigKeys {
             "executor.webhooks.*.secret",
             ValueType.TEXT,
             "The secret with which each request is signed, as Standard Webhooks specifies. A secret is"
-+ " `whsec_` followed by 24 to 64 random bytes in base64. To rotate secrets, give up to three,"
-+ " separated by spaces or line breaks. Each request then has a signature for each secret. A"
-+ " secret in a `${file:…}` is read again every ten seconds.");
+                    + " `whsec_` followed by 24 to 64 random bytes in base64. To rotate secrets, give up to three,"
+                    + " separated by spaces or line breaks. Each request then has a signature for each secret. A"
+                    + " secret in a `${file:…}` is read again every ten seconds.");
     static final ConfigKey<Boolean> WEBHOOK_SEND_ORIGIN = optional(
             "executor.webhooks.*.send-origin",
             ValueType.BOOLEAN,
             "that of `allow-private`",
             "Whether a request carries the row's tenant, user, roles, cause, ordering key and application"
-+ " headers. Leave it off for a third party's endpoint.");
+                    + " headers. Leave it off for a third party's endpoint.");
     static final ConfigKey<ServerErrors> WEBHOOK_SERVER_ERRORS = key(
             "executor.webhooks.*.server-errors",
             ValueType.oneOf(ServerErrors.class),
             ServerErrors.FAIL,
             "How HTTP 500 and similar responses are treated. With `fail`, the request counts as a failed"
-+ " attempt. With `wait`, the row waits without using an attempt, as after HTTP 502. Use `wait`"
-+ " for an endpoint that answers 500 while it is down.");
+                    + " attempt. With `wait`, the row waits without using an attempt, as after HTTP 502. Use `wait`"
+                    + " for an endpoint that answers 500 while it is down.");
 
     static final ConfigKey<String> SUBSCRIPTION_EVENTS = optional(
             "subscriptions.*.events",
@@ -487,8 +487,8 @@ public final class ConfigKeys {
                     ValueType.oneOf(From.class),
                     From.EARLIEST,
                     "Where a new subscription starts to read, like Kafka's `auto.offset.reset`. With"
-+ " `earliest`, the subscription handles every event that its topics still hold. With"
-+ " `latest`, it handles only the events that arrive after its first start.")
+                            + " `earliest`, the subscription handles every event that its topics still hold. With"
+                            + " `latest`, it handles only the events that arrive after its first start.")
             .unless(DECLARED_BY_HANDLER));
     static final ConfigKey<Integer> SUBSCRIPTION_WORKERS = add(ConfigKey.of(
                     "subscriptions.*.workers",
@@ -516,7 +516,7 @@ public final class ConfigKeys {
             ValueType.TEXT,
             "",
             "Keeps this process from handling the events of a name or pattern. The events wait for"
-+ " another executor, without using attempts. The value is the reason that operators see.");
+                    + " another executor, without using attempts. The value is the reason that operators see.");
 
     static {
         // A subscription's webhook has the keys of a command's. The reader finds either by its last segment.
@@ -535,15 +535,15 @@ public final class ConfigKeys {
             ValueType.TEXT,
             "{ce_type}",
             "A template for the name that a received event gets in this service. Each `{header}` stands"
-+ " for the value of that header, as in `sales.{eventType}`. A record that lacks the header"
-+ " becomes a dead letter, unless you write `{header:default}`.");
+                    + " for the value of that header, as in `sales.{eventType}`. A record that lacks the header"
+                    + " becomes a dead letter, unless you write `{header:default}`.");
     static final ConfigKey<String> INBOUND_EVENT_ID = optional(
             "inbound.*.event-id",
             ValueType.TEXT,
             "the sender's id and the content",
             "A template for the id by which received events are deduplicated, such as `{MessageId}`. A"
-+ " later record with the same id is dropped, even if its content differs. With `position`, no"
-+ " record is dropped as a duplicate.");
+                    + " later record with the same id is dropped, even if its content differs. With `position`, no"
+                    + " record is dropped as a duplicate.");
     static final ConfigKey<String> INBOUND_KEY = optional(
             "inbound.*.key",
             ValueType.TEXT,
@@ -561,8 +561,8 @@ public final class ConfigKeys {
             ValueType.oneOf(InboundConfig.Encoding.class),
             InboundConfig.Encoding.PLAIN,
             "With `registry`, every value is decoded to JSON with its schema from the schema registry."
-+ " You do not need this if the sender is Tailrace, because Tailrace labels the records that it"
-+ " has encoded.");
+                    + " You do not need this if the sender is Tailrace, because Tailrace labels the records that it"
+                    + " has encoded.");
     static final ConfigKey<String> INBOUND_SOURCE = optional(
             "inbound.*.source",
             ValueType.TEXT,
@@ -581,7 +581,7 @@ public final class ConfigKeys {
             ValueType.DURATION,
             NOT_SET,
             "The interval between two commands, in whole seconds. Intervals are counted from 1970-01-01"
-+ " in UTC, so `1h` means each full hour, and a restart does not shift the times.");
+                    + " in UTC, so `1h` means each full hour, and a restart does not shift the times.");
     static final ConfigKey<String> SCHEDULE_ZONE =
             key("schedules.*.zone", ValueType.TEXT, "UTC", "The time zone of `cron`, such as `Europe/Berlin`.");
     static final ConfigKey<String> SCHEDULE_KEY = key(
@@ -593,8 +593,8 @@ public final class ConfigKeys {
             "schedules.*.payload",
             ValueType.text(KeyDefinition.Kind.TEXT, "JSON in quotes"),
             "The payload of the commands, such as `'{\"days\": 7}'`, in at most 65,536 characters. In"
-+ " Tailrace's own configuration file, you can also write the payload as YAML, without the"
-+ " quotes. The payload is stored in the database, so keep secrets out of it.");
+                    + " Tailrace's own configuration file, you can also write the payload as YAML, without the"
+                    + " quotes. The payload is stored in the database, so keep secrets out of it.");
     static final ConfigKey<String> SCHEDULE_TENANT_ID =
             key("schedules.*.tenant-id", ValueType.TEXT, "", "The tenant to which the commands belong.");
     static final ConfigKey<Schedule.Missed> SCHEDULE_MISSED = key(
@@ -602,15 +602,15 @@ public final class ConfigKeys {
             ValueType.oneOf(Schedule.Missed.class),
             Schedule.Missed.ONCE,
             "What happens to runs that were missed, for example while no executor ran. `once` catches up"
-+ " with only the latest missed run, and `all` with every missed run. `skip` drops missed runs,"
-+ " except the latest if it is at most a minute late.");
+                    + " with only the latest missed run, and `all` with every missed run. `skip` drops missed runs,"
+                    + " except the latest if it is at most a minute late.");
     static final ConfigKey<Schedule.Overlap> SCHEDULE_OVERLAP = key(
             "schedules.*.overlap",
             ValueType.oneOf(Schedule.Overlap.class),
             Schedule.Overlap.WAIT,
             "What happens to a run while an earlier run is still pending. With `wait`, the new run waits,"
-+ " and `missed` then applies. `skip` drops the new run. `allow` lets up to 100 runs be pending"
-+ " together.");
+                    + " and `missed` then applies. `skip` drops the new run. `allow` lets up to 100 runs be pending"
+                    + " together.");
     static final ConfigKey<String> SCHEDULE_SOURCE = optional(
             "schedules.*.source",
             ValueType.TEXT,
@@ -639,8 +639,8 @@ public final class ConfigKeys {
             ValueType.TEXT,
             NOT_SET,
             "The rate limit: how many runs may start in any period, such as `5/s`, `100/m` or `10/30s`."
-+ " The period is 100ms to 1d. Failed runs count too. Bursts are allowed: with `5/s`, all five"
-+ " runs may start together.");
+                    + " The period is 100ms to 1d. Failed runs count too. Bursts are allowed: with `5/s`, all five"
+                    + " runs may start together.");
     static final ConfigKey<String> LIMIT_PER = optional(
             "limits.*.per",
             ValueType.oneOf(List.of("tenant")),
@@ -652,21 +652,21 @@ public final class ConfigKeys {
             ValueType.TEXT,
             "",
             "The directory with a schema file for each event name and version: a path, which may be"
-+ " relative to the working directory, or `classpath:contracts`. Give the directory to every"
-+ " process, because the schema files also mark which fields are secret.");
+                    + " relative to the working directory, or `classpath:contracts`. Give the directory to every"
+                    + " process, because the schema files also mark which fields are secret.");
     public static final ConfigKey<Boolean> CONTRACTS_ROUNDING = key(
             "contracts.rounding",
             ValueType.BOOLEAN,
             false,
             "Whether a time or a float may have more digits than its type in Avro or Protobuf holds. If"
-+ " so, encoding truncates a time to the type's unit, and rounds a float to the nearest value."
-+ " Decimals are never rounded.");
+                    + " so, encoding truncates a time to the type's unit, and rounds a float to the nearest value."
+                    + " Decimals are never rounded.");
     static final ConfigKey<String> REGISTRY_URL = secret(
             "contracts.registry.url",
             ValueType.ADDRESSES,
             "The address of a Confluent-compatible schema registry. A registry is needed only to write or"
-+ " receive encoded topics. If you list several addresses of the registry, Tailrace tries the"
-+ " next address when a request fails. Schema ids are stored under the first address.");
+                    + " receive encoded topics. If you list several addresses of the registry, Tailrace tries the"
+                    + " next address when a request fails. Schema ids are stored under the first address.");
     static final ConfigKey<String> REGISTRY_TOPICS = key(
             "contracts.registry.topics",
             ValueType.COMMA_SEPARATED,
@@ -678,7 +678,7 @@ public final class ConfigKeys {
             ValueType.oneOf(Subjects.class),
             Subjects.TOPIC_RECORD,
             "The subject name strategy: whether a schema's subject is `<topic>-<record>`, `<topic>-value`"
-+ " or `<record>`. Choose `topic` only if each encoded topic carries one event name.");
+                    + " or `<record>`. Choose `topic` only if each encoded topic carries one event name.");
     static final ConfigKey<String> REGISTRY_AUTHORIZATION = secret(
             "contracts.registry.authorization",
             ValueType.TEXT,
@@ -693,9 +693,9 @@ public final class ConfigKeys {
             "contracts.registry.ssl.*",
             ValueType.TEXT,
             "A private certificate authority (CA) or a client certificate for the registry, in Kafka's"
-+ " `ssl.` properties without that prefix, such as `truststore.location` and"
-+ " `keystore.location`. The stores may be PEM, PKCS12 or JKS files. The values are never"
-+ " printed.");
+                    + " `ssl.` properties without that prefix, such as `truststore.location` and"
+                    + " `keystore.location`. The stores may be PEM, PKCS12 or JKS files. The values are never"
+                    + " printed.");
 
     static final ConfigKey<String> REDACT_EVENTS = key(
             "redact.events.*",
@@ -703,8 +703,11 @@ public final class ConfigKeys {
             "",
             "The secret fields and headers of the events that match this name or pattern, such as"
                     + " `customer.card` or `headers.api-key`. All matching patterns apply.");
-    static final ConfigKey<String> REDACT_COMMANDS =
-            key("redact.commands.*", ValueType.PATHS, "", "The secret fields and headers of the commands that match this name or pattern.");
+    static final ConfigKey<String> REDACT_COMMANDS = key(
+            "redact.commands.*",
+            ValueType.PATHS,
+            "",
+            "The secret fields and headers of the commands that match this name or pattern.");
     static final ConfigKey<Scrub> SCRUB = key(
             "redact.scrub",
             ValueType.oneOf(Scrub.class),
@@ -718,15 +721,15 @@ public final class ConfigKeys {
             ValueType.DURATION.between(Duration.ZERO, Duration.ofDays(3650)),
             RetentionConfig.DEFAULT_DONE,
             "How long events, inbox rows, and completed or cancelled commands stay in the tables; 0s"
-+ " keeps them for ever. A longer time makes the tables larger. A shorter time leaves fewer rows"
-+ " for a recovery, and shortens the time in which duplicates are recognized.");
+                    + " keeps them for ever. A longer time makes the tables larger. A shorter time leaves fewer rows"
+                    + " for a recovery, and shortens the time in which duplicates are recognized.");
     static final ConfigKey<Duration> RETENTION_DEAD = key(
             "retention.dead",
             ValueType.DURATION.between(Duration.ZERO, Duration.ofDays(3650)),
             RetentionConfig.DEFAULT_DEAD,
             "How long a dead letter can be replayed, counted from its last failure; 0s is unlimited."
-+ " After this time, the dead letter is removed, unless it stops an ordering key. Inbox rows are"
-+ " kept this long too, if this time is finite and longer than `retention.done`.");
+                    + " After this time, the dead letter is removed, unless it stops an ordering key. Inbox rows are"
+                    + " kept this long too, if this time is finite and longer than `retention.done`.");
     static final ConfigKey<Duration> RETENTION_EVERY = key(
             "retention.every",
             ValueType.DURATION.between(Duration.ofMinutes(1), Duration.ofDays(30)),
@@ -745,8 +748,8 @@ public final class ConfigKeys {
             ValueType.NUMBER.between(1, 1_000_000_000),
             VerifyConfig.DEFAULT_MAX_RECORDS,
             "The maximum number of raw records that one verification pass covers, which limits the cost"
-+ " of a pass. If there are more records, the pass leaves out the older rows. Raise the value if"
-+ " `tailrace_upkeep_unverified_seconds_total` grows.");
+                    + " of a pass. If there are more records, the pass leaves out the older rows. Raise the value if"
+                    + " `tailrace_upkeep_unverified_seconds_total` grows.");
 
     static final ConfigKey<Boolean> HTTP_ENABLED = key(
             "http.enabled",
@@ -815,14 +818,14 @@ public final class ConfigKeys {
                 ValueType.DURATION.between(Duration.ofMillis(1), Duration.ofDays(1)),
                 policy.base(),
                 "The delay before the first retry. Retries use exponential backoff: the delay doubles"
-+ " with each further retry. Each delay has a random jitter of up to 20%, so that rows that"
-+ " failed together are not retried together.");
+                        + " with each further retry. Each delay has a random jitter of up to 20%, so that rows that"
+                        + " failed together are not retried together.");
         ConfigKey<Duration> cap = ConfigKey.of(
                 section + ".cap",
                 ValueType.DURATION.between(Duration.ofMillis(1), Duration.ofDays(7)),
                 policy.cap(),
                 "The maximum backoff delay between two tries, which must be at least `base`. The cap"
-+ " limits how long an ordering key stays blocked after the fault is fixed.");
+                        + " limits how long an ordering key stays blocked after the fault is fixed.");
         ConfigKey<Integer> max = ConfigKey.of(
                 section + ".max-attempts",
                 ValueType.NUMBER.between(1, RetryPolicy.MOST_ATTEMPTS),

@@ -246,7 +246,7 @@ public final class TopicProvisioner {
     private String creationRefusal(TopicSpec spec, KafkaException error) {
         return error instanceof InvalidReplicationFactorException
                 ? ("topics.replication is %d, and topics cannot be created with it: %s Start more"
-+ " brokers, or lower topics.replication")
+                                + " brokers, or lower topics.replication")
                         .formatted(spec.replication(), error.getMessage())
                 : "topic %s cannot be created: %s%s"
                         .formatted(spec.name(), error.getMessage(), grantAdvice(error, "Create", spec.name()));

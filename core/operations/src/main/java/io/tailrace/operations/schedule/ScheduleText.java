@@ -43,9 +43,8 @@ public final class ScheduleText {
             case PAUSED -> Optional.of("It is not due until an operator resumes it.");
             case INVALID -> correction;
             case UNDECLARED ->
-                Optional.of(
-                        "No running executor declares the schedule. Start one, or remove the schedule if"
-+ " it is no longer wanted.");
+                Optional.of("No running executor declares the schedule. Start its executor, or remove the schedule if"
+                        + " it is no longer wanted.");
             case NEW ->
                 correction.or(
                         () -> Optional.of("No executor has planned it yet. A running one does so within seconds."));

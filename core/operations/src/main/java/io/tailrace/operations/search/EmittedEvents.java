@@ -78,9 +78,8 @@ final class EmittedEvents {
                     && (!isEmitUsed || topic.readRest(Optional.empty(), () -> false, this::add));
             isByKeyOnly = !isEmitUsed && !topic.isComplete();
             if (!isInTime || (isEmitUsed && records.size() == MAX_EFFECTS)) {
-                gaps.add(
-                        "There were too many events to search all that have no row in the outbox. Search"
-+ " a shorter time range.");
+                gaps.add("There were too many events to search all that have no row in the outbox. Search"
+                        + " a shorter time range.");
             }
         } finally {
             matches.forEach(match -> records.put(match.id(), match));

@@ -72,9 +72,9 @@ public record Story(
 
         /** Says in sentences how far back the search looked. */
         public String describe(ZoneId zone) {
-            String scope = window.map(searched ->
-                            ("Searched the rows written %s. Older rows are found only if they block"
-+ " this key, or are matching dead letters.")
+            String scope = window.map(
+                            searched -> ("Searched the rows written %s. Older rows are found only if they block"
+                                            + " this key, or are matching dead letters.")
                                     .formatted(span(searched, zone)))
                     .orElse("Searched for this row, its causes, and what it caused up to a day after its last step.");
             return Stream.concat(Stream.of(scope), notes.stream()).collect(Collectors.joining(" "));

@@ -140,10 +140,9 @@ final class StoryFinder {
         emitted.matches().forEach(event -> times.put(event.id(), event.capturedAt()));
         stored.forEach(row -> times.put(row.id(), row.writtenAt()));
         if (times.size() > MAX_MATCHES) {
-            cuts.add(
-                    ("More than %s rows match. The result has the newest rows, and older rows that"
-+ " are stuck. To see the others, search with an earlier end time.")
-                            .formatted(MAX_MATCHES));
+            cuts.add(("More than %s rows match. The result has the newest rows, and older rows that"
+                            + " are stuck. To see the others, search with an earlier end time.")
+                    .formatted(MAX_MATCHES));
         }
         Stream<String> newest = times.entrySet().stream()
                 .sorted(Map.Entry.<String, Instant>comparingByValue()

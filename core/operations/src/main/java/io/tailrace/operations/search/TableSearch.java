@@ -236,16 +236,15 @@ final class TableSearch {
             UUID end = TimeIds.before(window.until().isAfter(now) ? ordered.until() : clamp(window.until()));
             while (!end.equals(first) && !isFullAfter(end)) {
                 if (deadline.isExpired()) {
-                    gaps.add(
-                            ("The time ran out, so the %s of %s before %s were not searched. Search"
-+ " a shorter time range, or search again with that time as the end.")
-                                    .formatted(
-                                            kind,
-                                            source,
-                                            TimeText.format(
-                                                    Collections.min(List.of(now, timeOf(end)))
-                                                            .plusSeconds(1),
-                                                    ZoneOffset.UTC)));
+                    gaps.add(("The time ran out, so the %s of %s before %s were not searched. Search"
+                                    + " a shorter time range, or search again with that time as the end.")
+                            .formatted(
+                                    kind,
+                                    source,
+                                    TimeText.format(
+                                            Collections.min(List.of(now, timeOf(end)))
+                                                    .plusSeconds(1),
+                                            ZoneOffset.UTC)));
                     return;
                 }
                 UUID start = sliceBefore(end, first);

@@ -111,8 +111,10 @@ public record Trouble(Story.Line line, String remedy, List<String> command) {
         return switch (line.state()) {
             case STOPPED ->
                 reason(line).isInvalidRow()
-                        ? ofInvalid(line, "Later rows wait behind this dead letter, and a replay cannot fix an"
-+ " invalid row. Skip or discard the dead letter.")
+                        ? ofInvalid(
+                                line,
+                                "Later rows wait behind this dead letter, and a replay cannot fix an"
+                                        + " invalid row. Skip or discard the dead letter.")
                         : new Trouble(line, remedy, replay);
             case DEAD -> ofDead(line, replay);
             case PAUSED ->
@@ -135,7 +137,7 @@ public record Trouble(Story.Line line, String remedy, List<String> command) {
                         ? new Trouble(
                                 line,
                                 "The handler is running again after several failures. The full error may"
-+ " show the cause.",
+                                        + " show the cause.",
                                 List.of("trace", "--payload", line.id()))
                         : new Trouble(line, remedy, List.of("status"));
             case UNDELIVERABLE ->
@@ -168,28 +170,36 @@ public record Trouble(Story.Line line, String remedy, List<String> command) {
             return new Trouble(line, RowState.UNREADABLE_REMEDY, List.of("dlq", "show", line.id()));
         }
         if (reason(line).isInvalidRow()) {
-            return ofInvalid(line, "The row is invalid, so a replay cannot fix it. Insert a corrected row, then discard"
-+ " the dead letter.");
+            return ofInvalid(
+                    line,
+                    "The row is invalid, so a replay cannot fix it. Insert a corrected row, then discard"
+                            + " the dead letter.");
         }
         return switch (reason(line)) {
             case NO_ROUTE ->
-                new Trouble(line, "No route matches the event. Add a rule to router.routes, then replay the event.", replay);
+                new Trouble(
+                        line,
+                        "No route matches the event. Add a rule to router.routes, then replay the event.",
+                        replay);
             case CONTRACT_VIOLATED ->
                 new Trouble(
                         line,
                         "If the contract is wrong, correct the contract, run tailrace contracts publish"
-+ " if the topic is encoded, restart the routers, then replay the event. If the"
-+ " payload is wrong, insert a corrected row, then discard the dead letter.",
+                                + " if the topic is encoded, restart the routers, then replay the event. If the"
+                                + " payload is wrong, insert a corrected row, then discard the dead letter.",
                         replay);
             case HANDLER_MISSING ->
-                new Trouble(line, "No executor had a handler for this name. Deploy the handler, then replay the row.", replay);
+                new Trouble(
+                        line,
+                        "No executor had a handler for this name. Deploy the handler, then replay the row.",
+                        replay);
             case TOO_LARGE ->
                 new Trouble(
                         line,
                         line.delivery().channel().equals(Topics.COMMANDS)
                                 ? "Replay the command. The handler then gets the payload from the command table."
                                 : "Raise topics.max-message-bytes and the size limits of the topics, then"
-+ " replay the event.",
+                                        + " replay the event.",
                         replay);
             default -> new Trouble(line, line.state().remedy(), replay);
         };

@@ -163,7 +163,8 @@ public record FlowReport(List<Stage> stages) {
                     .map(age -> age.minus(config.engine().heartbeatInterval()))
                     .map(age -> age.isNegative() ? Duration.ZERO : age);
             Throughput throughput = new Throughput(rate(Rates::captured), Optional.empty(), delay, 0, 0);
-            String remedy = "Check the engine's log, and look for a large or long-running transaction." + walAdvice(slot);
+            String remedy =
+                    "Check the engine's log, and look for a large or long-running transaction." + walAdvice(slot);
             if (delay.orElse(Duration.ZERO).compareTo(MAX_AGE) > 0) {
                 String title = name + " is " + Amounts.duration(delay.orElseThrow()) + " behind";
                 return new Stage(

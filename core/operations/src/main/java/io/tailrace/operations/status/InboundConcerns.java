@@ -14,7 +14,7 @@ public final class InboundConcerns {
 
     private static final String ASK_EXECUTOR =
             "Check that an executor with this inbound runs. The executor's health check says what the"
-+ " receiver is waiting for.";
+                    + " receiver is waiting for.";
 
     private InboundConcerns() {}
 
@@ -36,7 +36,7 @@ public final class InboundConcerns {
                 Kind.INBOUND_IDS_SHARED,
                 "Different records of topic " + topic.topic() + " have the same id",
                 "Each record became an event, but the id cannot distinguish a duplicate from a new event."
-+ " Set inbound."
+                        + " Set inbound."
                         + topic.inbound() + ".event-id to a value that is unique for each event, or to position."));
     }
 
@@ -79,19 +79,19 @@ public final class InboundConcerns {
                 refused(
                         stopped,
                         "Kafka no longer has the records at the receiver's position. Ask the sender what"
-+ " was lost, and choose where to resume.",
+                                + " was lost, and choose where to resume.",
                         seek(topic, hasSeveralSources, "earliest"));
             case RECREATED ->
                 refused(
                         stopped,
                         "The topic was deleted and recreated, so the receiver's position is no longer"
-+ " valid. Choose where to resume.",
+                                + " valid. Choose where to resume.",
                         seek(topic, hasSeveralSources, "earliest"));
             case COPIED ->
                 refused(
                         stopped,
                         "This database is a copy. If the copy should receive these events too, choose"
-+ " where to resume.",
+                                + " where to resume.",
                         seek(topic, hasSeveralSources, "latest"));
             case FORBIDDEN ->
                 Optional.of(Concern.of(

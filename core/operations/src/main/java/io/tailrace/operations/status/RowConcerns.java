@@ -78,7 +78,9 @@ final class RowConcerns {
             return "These failures do not count as attempts, so the retries continue until you fix the cause.";
         }
         return "The first failure was over a minute ago. Fix its cause before the attempts run out."
-                + (endless == 0 ? "" : " Rows whose failures do not count as attempts are retried until the cause is fixed.");
+                + (endless == 0
+                        ? ""
+                        : " Rows whose failures do not count as attempts are retried until the cause is fixed.");
     }
 
     /** A command without an ordering key blocks no key, so {@link #ofKeys} does not see its retries. */
@@ -258,7 +260,7 @@ final class RowConcerns {
                         Kind.CIRCUIT_OPEN,
                         Line.of("", scope.name(), state, new Target.Pauses()),
                         ("Its handler reports that a dependency is unavailable. Restore the"
-+ " dependency, and the %s resumes automatically.")
+                                        + " dependency, and the %s resumes automatically.")
                                 .formatted(tenant.isEmpty() ? "name" : "tenant"))
                 .listing(pause.note().stream().toList(), note -> Line.of(SafeText.singleLine(note)));
     }

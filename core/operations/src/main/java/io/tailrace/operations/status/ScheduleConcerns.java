@@ -18,10 +18,10 @@ final class ScheduleConcerns {
             case INVALID ->
                 "The schedule is invalid: %s. Correct it and declare it again."
                         .formatted(SafeText.singleLine(schedule.problem().orElse("")));
-            case UNDECLARED -> "No running executor declares the schedule. Start its executor, or remove the"
-+ " schedule.";
-            default -> "The schedule has been due for over a minute. If an executor is running, its log"
-+ " shows the cause.";
+            case UNDECLARED ->
+                "No running executor declares the schedule. Start its executor, or remove the schedule.";
+            default ->
+                "The schedule has been due for over a minute. If an executor is running, its log shows the cause.";
         };
         Target target = new Target.Schedule(source, schedule.name());
         // An application may have switched it off.

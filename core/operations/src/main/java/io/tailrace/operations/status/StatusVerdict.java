@@ -283,7 +283,7 @@ public record StatusVerdict(Concern headline, List<Concern> others, FlowReport f
                                                     Amounts.number(alarm.missing()),
                                                     Amounts.number(alarm.doubled())),
                                     "Upkeep's verification found these rows. List the rows with their"
-+ " remedies, fix them, and verify again.")
+                                            + " remedies, fix them, and verify again.")
                             .run("tailrace verify --since " + alarm.since())));
             if (config.verify().every().isZero()) {
                 return;

@@ -136,7 +136,7 @@ class RowSearchTest {
                 VALUES ('mail', 'failed', 'DEAD', 'retries-exhausted'), ('mail', 'unhandled', 'DEAD', 'handler-missing'),
                        ('mail', 'large', 'DEAD', 'too-large'), ('mail', 'broken', 'DEAD', 'malformed')""");
 
-        Map.of("failed", "Fix the cause", "unhandled", "Deploy", "large", "in its table")
+        Map.of("failed", "Fix the cause", "unhandled", "Deploy", "large", "command table")
                 .forEach((key, advice) -> {
                     Trouble trouble = find(key).troubles().get(0);
                     assertThat(trouble.remedy()).contains(advice);

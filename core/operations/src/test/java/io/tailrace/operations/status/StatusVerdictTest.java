@@ -304,7 +304,7 @@ class StatusVerdictTest {
         for (RowState state : List.of(RowState.RETRYING, RowState.RUNNING)) {
             shop.keys = List.of(key(state, 0, "0 5 0 unavailable 5"));
             assertThat(verdict().headline().details().get(0).text()).contains("5 failed runs that used no attempt");
-            assertThat(remedies()).contains("use no attempt").doesNotContain("run out");
+            assertThat(remedies()).contains("do not count as attempts").doesNotContain("run out");
         }
 
         shop.keys = List.of(key(RowState.RETRYING, 2, "2 0 0 failed 5"));

@@ -119,7 +119,8 @@ public record YamlTree(Map<String, ?> root, Map<String, Integer> lines) {
                     report(
                             path,
                             entry.getKeyNode(),
-                            "has a list or {{…}} as the name of a setting; fill in the template, or " + YamlAdvice.QUOTE);
+                            "has a list or {{…}} as the name of a setting; fill in the template, or "
+                                    + YamlAdvice.QUOTE);
                 } else if (key.getTag().equals(Tag.MERGE)) {
                     merged.addAll(
                             entry.getValueNode() instanceof SequenceNode sequence

@@ -101,7 +101,7 @@ class InboundOperationsTest {
                     "INSERT INTO tailrace.inbound_position (topic, partition, inbound, topic_id, next_offset) VALUES ('%s', 2, 'shop', '', 9)"
                             .formatted(sender(stack)),
                     "UPDATE tailrace.inbound_position SET topic_id = 'former', refusal = 'recreated'");
-            seekAsAdvised(pipeline, "created again");
+            seekAsAdvised(pipeline, "deleted and recreated");
             assertThat(pipeline.app.queryString(POSITIONS)).isEqualTo("0:0 1:0");
             stack.execute("UPDATE tailrace.inbound_position SET refusal = 'copied'");
             seekAsAdvised(pipeline, "is a copy");

@@ -18,7 +18,7 @@ final class SpringKeys {
                     Kind.TEXT,
                     "classpath:tailrace.yml",
                     "A configuration file, whose settings Spring's properties override. The default file"
-+ " need not exist."),
+                            + " need not exist."),
             new KeyDefinition(
                     "parts",
                     Kind.LIST,
