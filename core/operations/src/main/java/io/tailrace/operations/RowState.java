@@ -69,9 +69,7 @@ public enum RowState {
         return switch (this) {
             case STOPPED ->
                 "Later rows wait behind a dead letter. Fix the cause and replay the dead letter, or skip it.";
-            case DEAD ->
-                "The row will not be retried automatically. Fix the"
-                        + " cause, then replay the row.";
+            case DEAD -> "The row will not be retried automatically. Fix the" + " cause, then replay the row.";
             case UNDELIVERABLE ->
                 "The topic is missing, or the router cannot write to it. Create the topic, grant the"
                         + " router write access, or correct the route. The events follow at their next retry.";

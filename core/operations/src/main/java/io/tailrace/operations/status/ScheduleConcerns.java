@@ -18,8 +18,7 @@ final class ScheduleConcerns {
             case INVALID ->
                 "The schedule is invalid: %s. Correct it and declare it again."
                         .formatted(SafeText.singleLine(schedule.problem().orElse("")));
-            case UNDECLARED ->
-                "No running executor declares the schedule. Start its executor, or remove the schedule.";
+            case UNDECLARED -> "No running executor declares the schedule. Start its executor, or remove the schedule.";
             default ->
                 "The schedule has been due for over a minute. If an executor is running, its log shows the cause.";
         };
