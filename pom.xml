@@ -984,12 +984,64 @@
               </execution>
             </executions>
           </plugin>
+          <!-- Javadoc shows only the supported classes. A library without any gets one page that says so, because
+               Maven Central asks for a Javadoc jar. -->
+          <plugin>
+            <groupId>org.codehaus.mojo</groupId>
+            <artifactId>build-helper-maven-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>select-supported-classes</id>
+                <phase>prepare-package</phase>
+                <goals>
+                  <goal>bsh-property</goal>
+                </goals>
+                <configuration>
+                  <source><![CDATA[
+                    import java.nio.file.Files;
+                    released = new File(session.getRequest().getMultiModuleProjectDirectory(), "docs/reference/released/java.txt");
+                    supported = new TreeSet();
+                    for (line : Files.readAllLines(released.toPath())) {
+                        path = line.replaceFirst("([A-Z]\\w*).*", "$1").replace('.', '/') + ".java";
+                        if (new File(project.getBuild().getSourceDirectory(), path).exists()) {
+                            supported.add(path);
+                            supported.add(path.replaceFirst("\\w+[.]java", "package-info.java"));
+                        }
+                    }
+                    project.getProperties().setProperty("supported.sources", supported.isEmpty() ? "none" : supported.toString().replaceAll("[\\[\\] ]", ""));
+
+                    pages = new File(project.getBuild().getDirectory(), "reports/apidocs");
+                    org.codehaus.plexus.util.FileUtils.deleteDirectory(pages);
+                    new File(project.getBuild().getDirectory(), "maven-javadoc-plugin-stale-data.txt").delete();
+                    if (supported.isEmpty()) {
+                        pages.mkdirs();
+                        org.codehaus.plexus.util.FileUtils.fileWrite(new File(pages, "index.html"), "UTF-8",
+                            "<!DOCTYPE html><title>" + project.getArtifactId() + "</title><p>All classes of this library are internal.\n");
+                    }
+                  ]]></source>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
           <plugin>
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-javadoc-plugin</artifactId>
             <version>3.11.2</version>
             <configuration>
               <skip>${publish.skip}</skip>
+              <sourceFileIncludes>${supported.sources}</sourceFileIncludes>
+              <!-- The other classes come from the jar, because the Javadoc of JDK 17 crashes on a type that is nested in
+                   a record whose source it reads but does not show. -->
+              <additionalOptions>-sourcepath none</additionalOptions>
+              <additionalDependencies>
+                <additionalDependency>
+                  <groupId>${project.groupId}</groupId>
+                  <artifactId>${project.artifactId}</artifactId>
+                  <version>${project.version}</version>
+                </additionalDependency>
+              </additionalDependencies>
+              <!-- The default claims a copyright. -->
+              <bottom>Tailrace ${project.version}</bottom>
               <doclint>none</doclint>
               <quiet>true</quiet>
               <legacyMode>true</legacyMode>

@@ -33,7 +33,7 @@
   </dependencies>
 
   <profiles>
-    <!-- Maven Central asks for sources and Javadoc beside every jar. A starter has no code, so both are empty. -->
+    <!-- Maven Central asks for sources beside every jar. A starter has no code, so they are empty. -->
     <profile>
       <id>publish</id>
       <build>
@@ -49,15 +49,6 @@
                 </goals>
                 <configuration>
                   <classifier>sources</classifier>
-                </configuration>
-              </execution>
-              <execution>
-                <id>javadoc</id>
-                <goals>
-                  <goal>jar</goal>
-                </goals>
-                <configuration>
-                  <classifier>javadoc</classifier>
                 </configuration>
               </execution>
             </executions>
