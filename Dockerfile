@@ -10,6 +10,8 @@ RUN --mount=type=cache,target=/root/.m2 \
     mvn -B -q -Dquick -Dmaven.test.skip=true -Pdistribution -pl deploy/packages -am \
         -Ddocuments.skip -Dassembly.skipAssembly -Djdeb.skip -Dservers.deb.skip=true package \
  && mv deploy/packages/target/stage/lib /third-party \
+ && mkdir /notices \
+ && mv deploy/packages/target/stage/notices/tailrace.* /notices \
  && cli=$(echo /third-party/cli-*.jar) \
  && mkdir /own \
  && mv /third-party/*-"${cli#*/cli-}" /own
@@ -27,6 +29,7 @@ COPY --chmod=755 deploy/tailrace.sh /usr/local/bin/tailrace
 # Third-party jars rarely change, so most upgrades transfer only the small last layer.
 COPY --from=build /third-party /opt/tailrace/lib
 COPY --from=build /own /opt/tailrace/lib
+COPY --from=build /notices /opt/tailrace/notices
 # The default configuration file of all subcommands.
 ENV TAILRACE_CONFIG=/etc/tailrace/tailrace.yml \
     HOME=/home/tailrace \

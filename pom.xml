@@ -1077,12 +1077,69 @@
       </properties>
     </profile>
 
-    <!-- Used by deploy/packages/build: adds the packages -->
+    <!-- Used by deploy/packages/build and the Dockerfile: adds the packages. The modules that bundle libraries run the
+         two plugins below, which write the third-party notices and the bill of materials. -->
     <profile>
       <id>distribution</id>
       <modules>
         <module>deploy/packages</module>
       </modules>
+      <properties>
+        <notices.directory>${project.build.directory}/notices</notices.directory>
+      </properties>
+      <build>
+        <pluginManagement>
+          <plugins>
+            <plugin>
+              <groupId>org.codehaus.mojo</groupId>
+              <artifactId>license-maven-plugin</artifactId>
+              <!-- Newer versions do not run on Maven 3.8. -->
+              <version>2.7.1</version>
+              <executions>
+                <execution>
+                  <id>notices</id>
+                  <phase>prepare-package</phase>
+                  <goals>
+                    <goal>add-third-party</goal>
+                  </goals>
+                  <configuration>
+                    <outputDirectory>${notices.directory}</outputDirectory>
+                    <thirdPartyFilename>${project.artifactId}.txt</thirdPartyFilename>
+                    <fileTemplate>${maven.multiModuleProjectDirectory}/deploy/packages/src/notices/notices.ftl</fileTemplate>
+                    <excludedGroups>^io\.tailrace\b</excludedGroups>
+                    <includedScopes>compile,runtime</includedScopes>
+                    <failOnMissing>true</failOnMissing>
+                    <force>true</force>
+                    <addOutputDirectoryAsResourceDir>false</addOutputDirectoryAsResourceDir>
+                  </configuration>
+                </execution>
+              </executions>
+            </plugin>
+            <plugin>
+              <groupId>org.cyclonedx</groupId>
+              <artifactId>cyclonedx-maven-plugin</artifactId>
+              <version>2.9.3</version>
+              <executions>
+                <execution>
+                  <id>bill-of-materials</id>
+                  <phase>prepare-package</phase>
+                  <goals>
+                    <goal>makeBom</goal>
+                  </goals>
+                  <configuration>
+                    <outputDirectory>${notices.directory}</outputDirectory>
+                    <outputName>${project.artifactId}.cdx</outputName>
+                    <outputFormat>json</outputFormat>
+                    <includeProvidedScope>false</includeProvidedScope>
+                    <skipNotDeployed>false</skipNotDeployed>
+                    <skipAttach>true</skipAttach>
+                  </configuration>
+                </execution>
+              </executions>
+            </plugin>
+          </plugins>
+        </pluginManagement>
+      </build>
     </profile>
 
     <!-- -Plong, used by .ci/run release: also adds the tests tagged long, and runs loops in their full size -->

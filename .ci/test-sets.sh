@@ -67,7 +67,7 @@ steps_of_module() {
         cli | integrations/local-servers | deploy/packages) echo demo containers packages ;;
         core/formats) echo examples schema-suite ;;
         integrations/console) echo browser ;;
-        integrations/connect) ;;
+        integrations/connect) echo packages ;;
         integrations/spring/starter-test) echo examples testcontainers ;;
         integrations/*) echo examples ;;
         verification/test-kit) echo testcontainers ;;

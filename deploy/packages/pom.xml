@@ -86,6 +86,18 @@
                   <arg file="${stage}/lib/rocksdbjni-${rocksdb.version}.jar"/>
                   <arg value="*{linux32,ppc64le,s390x,riscv64,.dll}*"/>
                 </java>
+                <java sourcefile="${project.basedir}/src/notices/FitToJars.java" classpathref="maven.runtime.classpath" fork="true" failonerror="true">
+                  <arg file="../../cli/target/notices"/>
+                  <arg file="${stage}/lib"/>
+                  <arg value="tailrace"/>
+                  <arg file="${stage}/notices"/>
+                </java>
+                <java sourcefile="${project.basedir}/src/notices/FitToJars.java" classpathref="maven.runtime.classpath" fork="true" failonerror="true">
+                  <arg file="../../cli/target/notices"/>
+                  <arg file="${stage}/servers"/>
+                  <arg value="tailrace-servers"/>
+                  <arg file="${stage}/notices"/>
+                </java>
               </target>
             </configuration>
           </execution>
@@ -105,6 +117,7 @@
                   <fileset dir="../..">
                     <include name="README.md"/>
                     <include name="CHANGELOG.md"/>
+                    <include name="SECURITY.md"/>
                     <include name="docs/**/*.md"/>
                     <include name="docs/*.png"/>
                     <include name="docs/reference/released/*.txt"/>
@@ -220,6 +233,11 @@
                 </data>
                 <data>
                   <type>file</type>
+                  <src>${stage}/notices/tailrace.txt</src>
+                  <dst>/usr/share/tailrace/docs/copyright</dst>
+                </data>
+                <data>
+                  <type>file</type>
                   <src>${stage}/share/man/man1/tailrace.1</src>
                   <dst>/usr/share/man/man1/tailrace.1</dst>
                 </data>
@@ -267,6 +285,11 @@
                     <user>root</user>
                     <group>root</group>
                   </mapper>
+                </data>
+                <data>
+                  <type>file</type>
+                  <src>${stage}/notices/tailrace-servers.txt</src>
+                  <dst>/usr/share/doc/tailrace-servers/copyright</dst>
                 </data>
               </dataSet>
             </configuration>

@@ -19,7 +19,8 @@
     <publish.skip>true</publish.skip>
   </properties>
 
-  <!-- The worker provides Kafka, Jackson and SLF4J, so the plugin must not contain them. -->
+  <!-- The worker provides Kafka, Jackson and SLF4J, so the plugin must not contain them. Only the compiler needs the
+       Checker Framework's annotations. -->
   <dependencies>
     <dependency>
       <groupId>io.tailrace</groupId>
@@ -44,6 +45,10 @@
       <artifactId>cdc-engine</artifactId>
       <exclusions>
         <exclusion>
+          <groupId>org.checkerframework</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+        <exclusion>
           <groupId>com.fasterxml.jackson.core</groupId>
           <artifactId>*</artifactId>
         </exclusion>
@@ -61,6 +66,10 @@
       <groupId>io.tailrace</groupId>
       <artifactId>tailrace-runtime</artifactId>
       <exclusions>
+        <exclusion>
+          <groupId>org.checkerframework</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
         <exclusion>
           <groupId>org.apache.kafka</groupId>
           <artifactId>*</artifactId>
@@ -152,4 +161,23 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <!-- Adds the notices and the bill of materials to the plugin. -->
+    <profile>
+      <id>distribution</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.codehaus.mojo</groupId>
+            <artifactId>license-maven-plugin</artifactId>
+          </plugin>
+          <plugin>
+            <groupId>org.cyclonedx</groupId>
+            <artifactId>cyclonedx-maven-plugin</artifactId>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+  </profiles>
 </project>

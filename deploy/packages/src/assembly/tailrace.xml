@@ -45,5 +45,14 @@
       <fileMode>0644</fileMode>
       <directoryMode>0755</directoryMode>
     </fileSet>
+    <fileSet>
+      <directory>${stage}/notices</directory>
+      <outputDirectory>notices</outputDirectory>
+      <includes>
+        <include>tailrace.*</include>
+      </includes>
+      <fileMode>0644</fileMode>
+      <directoryMode>0755</directoryMode>
+    </fileSet>
   </fileSets>
 </assembly>

@@ -5,6 +5,15 @@
     <format>zip</format>
   </formats>
   <baseDirectory>tailrace-connect</baseDirectory>
+  <fileSets>
+    <!-- Only the profile distribution sets this property, so another build cannot ship outdated notices. -->
+    <fileSet>
+      <directory>${notices.directory}</directory>
+      <outputDirectory>notices</outputDirectory>
+      <fileMode>0644</fileMode>
+      <directoryMode>0755</directoryMode>
+    </fileSet>
+  </fileSets>
   <dependencySets>
     <dependencySet>
       <scope>runtime</scope>
