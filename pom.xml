@@ -77,6 +77,8 @@
     <test.order>alphabetical</test.order>
     <!-- Further JVM options for tests. -->
     <test.options/>
+    <!-- The profile coverage sets this to JaCoCo's agent. -->
+    <test.coverage.option/>
     <!-- Whether the tests' temporary files go to /dev/shm, if that has room. The build then sets the option below. -->
     <test.in.memory>true</test.in.memory>
     <test.tmpdir.option/>
@@ -718,7 +720,7 @@
                  Without C2, the default code cache has only 48 MiB. Huge pages save page faults, which are slow in
                  virtual machines; the options around that one silence a system without them.
                  ChildJvm passes on the -XX and -Xlog options. -->
-            <argLine>-Xms${test.heap} -Xmx${test.heap} -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=128m -XX:MetaspaceSize=128m -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages -Xlog:pagesize=off @{test.tmpdir.option} ${test.options}</argLine>
+            <argLine>-Xms${test.heap} -Xmx${test.heap} -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=128m -XX:MetaspaceSize=128m -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages -Xlog:pagesize=off @{test.tmpdir.option} @{test.coverage.option} ${test.options}</argLine>
             <includes>
               <include>**/*Test.java</include>
             </includes>
@@ -1139,6 +1141,37 @@
             </plugin>
           </plugins>
         </pluginManagement>
+      </build>
+    </profile>
+
+    <!-- -Pcoverage: records what the tests' JVMs execute, and adds the module that reports it -->
+    <profile>
+      <id>coverage</id>
+      <modules>
+        <module>verification/coverage</module>
+      </modules>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.jacoco</groupId>
+            <artifactId>jacoco-maven-plugin</artifactId>
+            <version>0.8.16</version>
+            <executions>
+              <execution>
+                <id>agent</id>
+                <goals>
+                  <goal>prepare-agent</goal>
+                </goals>
+                <configuration>
+                  <propertyName>test.coverage.option</propertyName>
+                  <includes>
+                    <include>io.tailrace.*</include>
+                  </includes>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
       </build>
     </profile>
 
