@@ -105,10 +105,16 @@ CREATE OR REPLACE FUNCTION ${schema}.delete_old_marks(p_subscription text, p_bef
 DECLARE
     deleted bigint;
 BEGIN
-    DELETE FROM ${schema}.delivery d WHERE d.subscription = p_subscription AND d.event_id = ANY (ARRAY(
-        SELECT o.event_id FROM ${schema}.delivery o
-            WHERE o.subscription = p_subscription AND o.source IS NULL AND o.status = 'COMPLETED' AND o.completed_at < p_before
-            ORDER BY o.event_id LIMIT p_count));
+    -- An array of all ids would take 50 MB for each million, whatever work_mem says.
+    IF p_count IS NULL THEN
+        DELETE FROM ${schema}.delivery d
+            WHERE d.subscription = p_subscription AND d.source IS NULL AND d.status = 'COMPLETED' AND d.completed_at < p_before;
+    ELSE
+        DELETE FROM ${schema}.delivery d WHERE d.subscription = p_subscription AND d.event_id = ANY (ARRAY(
+            SELECT o.event_id FROM ${schema}.delivery o
+                WHERE o.subscription = p_subscription AND o.source IS NULL AND o.status = 'COMPLETED' AND o.completed_at < p_before
+                ORDER BY o.event_id LIMIT p_count));
+    END IF;
     GET DIAGNOSTICS deleted = ROW_COUNT;
     RETURN deleted;
 END

@@ -24,7 +24,7 @@ class RepeatableFilesTest {
             "3234c25e6291",
             "706848ff30a1",
             "ebda943db86a",
-            "44e4d2445c9c");
+            "e4f08848f03b");
 
     @Test
     void changedFileRequiresNewRevision() {
