@@ -31,7 +31,7 @@ record TopicState(Kind kind, String reason) {
         };
         return new TopicState(
                 Kind.REFUSED,
-                "%s (%s). Choose where to go on: tailrace subscriptions seek %s --topic %s --to earliest --dry-run"
+                "%s (%s). Choose where to resume: tailrace subscriptions seek %s --topic %s --to earliest --dry-run"
                         .formatted(cause, refusal, inbound, topic));
     }
 }

@@ -64,7 +64,7 @@ final class RowDetails {
                 row.payload()
                         .map(RowDetails::payload)
                         .orElse(
-                                p("Payload, application headers and whole errors are hidden. Set console.show-payloads to show them.")
+                                p("Payload, application headers and full errors are hidden. Set console.show-payloads to show them.")
                                         .withClass("muted")),
                 h2("Headers"),
                 dl(each(headers)).withClass("card"));
