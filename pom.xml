@@ -92,6 +92,7 @@
     <forkCount>${test.forks}</forkCount>
     <!-- Whether loops in tests have their full size; see TestSize. -->
     <test.long>false</test.long>
+    <test.output.to.file>true</test.output.to.file>
     <!-- The server setups to test; see the profile houses. -->
     <houses>strict</houses>
 
@@ -728,7 +729,7 @@
               <tailrace.test.long>${test.long}</tailrace.test.long>
             </systemPropertyVariables>
             <!-- Tests cause errors on purpose. Their logs go to target/surefire-reports/*-output.txt. -->
-            <redirectTestOutputToFile>true</redirectTestOutputToFile>
+            <redirectTestOutputToFile>${test.output.to.file}</redirectTestOutputToFile>
             <trimStackTrace>true</trimStackTrace>
             <properties>
               <!-- jqwik reports seeds only on failure, and stores no failed samples, which would change the next run. -->
@@ -1215,6 +1216,8 @@
       <properties>
         <houses>all</houses>
         <test>SetupsTest</test>
+        <!-- The test prints the table of results. -->
+        <test.output.to.file>false</test.output.to.file>
         <test.excluded>none</test.excluded>
         <test.servers>true</test.servers>
         <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
