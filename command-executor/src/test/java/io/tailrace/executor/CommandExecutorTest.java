@@ -49,7 +49,7 @@ class CommandExecutorTest {
                     .isEqualTo(2);
             shop.awaitAllCommitted();
             assertThat(shop.allReplies()).isEmpty();
-            assertThat(executor.health().state()).isEqualTo(Health.State.READY);
+            shop.awaitUntil(() -> executor.health().state() == Health.State.READY);
         }
     }
 
@@ -303,7 +303,8 @@ class CommandExecutorTest {
             topics.deleteRecords();
             CommandExecutor second = shop.executor(EffectHandlers.succeeding("ship"));
             shop.awaitStatus(shop.sendDue("ship", "o-1"), "COMPLETED");
-            assertThat(second.health().state()).isEqualTo(Health.State.READY);
+            // The consumer hands out its first records before it reports that it is ready.
+            shop.awaitUntil(() -> second.health().state() == Health.State.READY);
         }
     }
 

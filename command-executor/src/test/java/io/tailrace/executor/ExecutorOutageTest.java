@@ -122,7 +122,7 @@ class ExecutorOutageTest {
             UUID other = shop.sendDue("ship", "o-2");
             assertThat(shop.repliesTo(report, 1).get(0)).containsEntry("tailrace-attempt", "0");
             shop.awaitStatus(other, "COMPLETED");
-            assertThat(executor.health().isReady()).isTrue();
+            shop.awaitUntil(() -> executor.health().isReady());
         }
     }
 

@@ -66,7 +66,7 @@ class RouterDeadLetterIntegrationTest {
             CommitHistory.of(rows)
                     .compare(routed, RouterDeadLetterIntegrationTest::id)
                     .assertClean();
-            assertThat(router.health().isReady()).isTrue();
+            await().atMost(TIMEOUT).until(() -> router.health().isReady());
         }
     }
 

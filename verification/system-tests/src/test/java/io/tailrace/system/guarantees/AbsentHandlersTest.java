@@ -77,7 +77,7 @@ class AbsentHandlersTest {
         await("the executor without handlers leaves all partitions to the application")
                 .atMost(TIMEOUT)
                 .until(() -> gauge(metrics, "partitions", "commands") == 0);
-        assertThat(bare.health().isReady()).isTrue();
+        await().atMost(TIMEOUT).until(() -> bare.health().isReady());
         assertThat(gauge(metrics, "handler.sets", "commands")).isOne();
 
         application.close();
