@@ -2,7 +2,7 @@ package io.tailrace.executor.webhook;
 
 import io.tailrace.contract.config.WebhookSettings.ServerErrors;
 
-/** Classifies a webhook's HTTP response status by its effect on the row. Documented in docs/use/external.md. */
+/** Classifies a webhook's HTTP response status by its effect on the row. Documented in docs/reference/webhooks.md. */
 enum HttpStatusKind {
     /** The row is done, unless the answer asks for a snooze. */
     ACCEPTED,
