@@ -121,7 +121,9 @@ class RenameTest {
         page.end();
         assertThat(pipeline.run(rename)).contains("already-renamed");
         awaitInbox("subscription = 'invoicing' AND status = 'PENDING' AND place IS NOT NULL", 6);
-        awaitInbox("subscription = 'invoicing' AND announced_at IS NOT NULL", 1);
+        awaitUntil(
+                "the new name has the dead letter",
+                () -> !pipeline.deadLetters().rowIds("invoicing").isEmpty());
         awaitInbox("hold IS NOT NULL", 1);
         assertThat(pipeline.deadLetters().list("billing", DeadLetterFilter.ALL)).isEmpty();
         app.switchOn("mended");
