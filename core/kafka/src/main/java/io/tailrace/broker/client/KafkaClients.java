@@ -12,6 +12,7 @@ import java.util.concurrent.CompletionException;
 import java.util.function.Function;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AdminClientConfig;
+import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
@@ -84,6 +85,9 @@ public final class KafkaClients {
             super(KafkaTimeouts.forConsumer(settings), keys, limit);
             this.limit = limit;
             RefusedLogins.install(settings, this, "delegate", "client", "client");
+            if (settings.get(ConsumerConfig.GROUP_ID_CONFIG) != null) {
+                KeptMetadata.install(this);
+            }
         }
 
         @Override

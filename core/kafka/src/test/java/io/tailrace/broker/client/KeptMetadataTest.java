@@ -1,0 +1,129 @@
+package io.tailrace.broker.client;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.tailrace.broker.client.Throttling.Traffic;
+import io.tailrace.contract.config.KafkaConfig;
+import io.tailrace.embedded.EmbeddedBroker;
+import io.tailrace.testkit.Quota;
+import io.tailrace.testkit.RealParts;
+import io.tailrace.testkit.Stack;
+import io.tailrace.testkit.TcpProxy;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
+import java.util.regex.Pattern;
+import org.apache.kafka.clients.consumer.ConsumerConfig;
+import org.apache.kafka.clients.consumer.ConsumerRebalanceListener;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.producer.ProducerConfig;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+@RealParts
+@Tag("long")
+class KeptMetadataTest {
+
+    private static final int QUOTA = 10_000;
+
+    /** One record is within what a broker lets pass. The next is delayed for longer than the member's session. */
+    private static final int RECORD_BYTES = 99_000;
+
+    private final List<String> rebalances = new ArrayList<>();
+    private final AtomicInteger records = new AtomicInteger();
+
+    @Test
+    void throttledMemberKeepsItsPartitions(Stack stack) {
+        String topic = stack.createTopic("rows", 1);
+        Map<String, Object> writer = ClientSettings.producer(new KafkaConfig(stack.bootstrapServers(), Map.of()));
+        writer.put(ProducerConfig.COMPRESSION_TYPE_CONFIG, "none");
+        try (var producer = KafkaClients.producer(writer)) {
+            for (int row = 0; row < 2; row++) {
+                var unused = producer.send(new ProducerRecord<>(topic, new byte[RECORD_BYTES]));
+            }
+        }
+        Quota.limitReads(stack, stack.namespace(), QUOTA);
+        Map<String, Object> settings = member(stack.bootstrapServers(), stack.namespace());
+        settings.put(ConsumerConfig.MAX_PARTITION_FETCH_BYTES_CONFIG, 1);
+        settings.put(ConsumerConfig.SESSION_TIMEOUT_MS_CONFIG, 6_000);
+
+        try (var consumer = KafkaClients.consumer(settings)) {
+            subscribe(consumer, topic);
+            AtomicInteger longestDelayMillis = new AtomicInteger();
+            var delay = Traffic.READS.delayIn(consumer.metrics());
+            pollUntil(consumer, () -> {
+                longestDelayMillis.accumulateAndGet((int) delay.getAsDouble(), Math::max);
+                return records.get() >= 2 || rebalances.size() > 1;
+            });
+
+            assertThat(rebalances).containsExactly("assigned");
+            assertThat(longestDelayMillis).hasPositiveValue();
+        }
+    }
+
+    @Test
+    void memberThatReachesNoBrokerAsksTheBootstrapServersAgain() {
+        try (TcpProxy bootstrap = TcpProxy.to("127.0.0.1", 0);
+                TcpProxy advertised = TcpProxy.to("127.0.0.1", 0);
+                EmbeddedBroker broker = EmbeddedBroker.builder()
+                        .advertisedPort(advertised.port())
+                        .start()) {
+            bootstrap.retarget(broker.port());
+            advertised.retarget(broker.port());
+            Map<String, Object> settings = member("127.0.0.1:" + bootstrap.port(), "member");
+            settings.put("metadata.recovery.rebootstrap.trigger.ms", 2_000);
+            try (var consumer = KafkaClients.consumer(settings)) {
+                subscribe(consumer, "rows");
+                pollUntil(consumer, () -> !rebalances.isEmpty());
+
+                advertised.refuse();
+                bootstrap.refuse();
+                await().until(() -> bootstrap.connections() == 0);
+                bootstrap.resume();
+                pollUntil(consumer, () -> bootstrap.connections() > 0);
+                advertised.resume();
+            }
+        }
+    }
+
+    private static Map<String, Object> member(String bootstrapServers, String name) {
+        Map<String, Object> settings = ClientSettings.consumer(new KafkaConfig(bootstrapServers, Map.of()));
+        settings.put(ConsumerConfig.GROUP_ID_CONFIG, name);
+        settings.put(ConsumerConfig.CLIENT_ID_CONFIG, name);
+        settings.put(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "earliest");
+        settings.put(ConsumerConfig.METADATA_MAX_AGE_CONFIG, 200);
+        KafkaTimeouts.addGroupMember(settings);
+        return settings;
+    }
+
+    private void subscribe(KafkaConsumer<byte[], byte[]> consumer, String topic) {
+        consumer.subscribe(Pattern.compile(Pattern.quote(topic)), new ConsumerRebalanceListener() {
+            @Override
+            public void onPartitionsAssigned(Collection<TopicPartition> partitions) {
+                rebalances.add("assigned");
+            }
+
+            @Override
+            public void onPartitionsRevoked(Collection<TopicPartition> partitions) {
+                rebalances.add("revoked");
+            }
+        });
+    }
+
+    private void pollUntil(KafkaConsumer<byte[], byte[]> consumer, BooleanSupplier condition) {
+        await().atMost(Duration.ofMinutes(2))
+                .pollInterval(Duration.ofMillis(1))
+                .pollInSameThread()
+                .until(() -> {
+                    records.addAndGet(consumer.poll(Duration.ofMillis(50)).count());
+                    return condition.getAsBoolean();
+                });
+    }
+}
