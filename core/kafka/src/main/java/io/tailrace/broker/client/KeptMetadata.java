@@ -17,7 +17,8 @@ import org.slf4j.LoggerFactory;
  * <p>If a refresh is due while every broker throttles the client or has just been disconnected, Kafka's client forgets all
  * topics and asks the bootstrap servers again. A member then starts a rebalance, and Kafka Streams fails its threads
  * because their topics are missing. This class puts off the refresh until a broker can be asked. The client still returns
- * to the bootstrap servers when it has got no metadata for {@code metadata.recovery.rebootstrap.trigger.ms}.
+ * to the bootstrap servers when it has got neither metadata nor a delay for
+ * {@code metadata.recovery.rebootstrap.trigger.ms}.
  *
  * <p>That needs private fields. With a client that lacks them, nothing is done. The client calls this class from one thread
  * at a time.
@@ -31,6 +32,7 @@ final class KeptMetadata implements InvocationHandler {
 
     private final NetworkClient network;
     private final MetadataUpdater updater;
+    private long lastThrottledMillis;
 
     private KeptMetadata(NetworkClient network, MetadataUpdater updater) {
         this.network = network;
@@ -41,6 +43,8 @@ final class KeptMetadata implements InvocationHandler {
     static void install(KafkaConsumer<?, ?> consumer) {
         try {
             NetworkClient network = (NetworkClient) PrivateFields.get(consumer, "delegate", "client", "client");
+            // Without this timer, as in kafka-clients 3.9, the client would never return to the bootstrap servers.
+            PrivateFields.find(NetworkClient.class, "rebootstrapTriggerMs");
             MetadataUpdater updater = (MetadataUpdater) PrivateFields.get(network, "metadataUpdater");
             PrivateFields.set(
                     network,
@@ -57,11 +61,16 @@ final class KeptMetadata implements InvocationHandler {
     @Override
     public @Nullable Object invoke(Object proxy, Method method, Object @Nullable [] arguments) throws Throwable {
         if (arguments != null && arguments[0] instanceof Long now) {
-            if (method.getName().equals("maybeUpdate") && mustWait(now)) {
+            String name = method.getName();
+            if (name.equals("maybeUpdate") && cannotAsk(now)) {
                 return RETRY_MILLIS;
             }
             // While a refresh is due, the client holds back all other requests, and so the heartbeats.
-            if (method.getName().equals("isUpdateDue") && mustWait(now)) {
+            if (name.equals("isUpdateDue") && updater.isUpdateDue(now) && cannotAsk(now)) {
+                return false;
+            }
+            // A request that was sent before the broker began to throttle waits for the whole delay.
+            if (name.equals("needsRebootstrap") && millisSinceThrottled(now) <= (Long) arguments[1]) {
                 return false;
             }
         }
@@ -72,9 +81,15 @@ final class KeptMetadata implements InvocationHandler {
         }
     }
 
-    private boolean mustWait(long nowMillis) {
-        return updater.isUpdateDue(nowMillis)
-                && !updater.fetchNodes().isEmpty()
+    private boolean cannotAsk(long nowMillis) {
+        return !updater.fetchNodes().isEmpty()
                 && !network.leastLoadedNode(nowMillis).hasNodeAvailableOrConnectionReady();
+    }
+
+    private long millisSinceThrottled(long nowMillis) {
+        if (updater.fetchNodes().stream().anyMatch(node -> network.throttleDelayMs(node, nowMillis) > 0)) {
+            lastThrottledMillis = nowMillis;
+        }
+        return nowMillis - lastThrottledMillis;
     }
 }

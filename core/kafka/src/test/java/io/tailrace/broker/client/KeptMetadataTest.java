@@ -31,6 +31,7 @@ import org.junit.jupiter.api.Test;
 @Tag("long")
 class KeptMetadataTest {
 
+    private static final String REBOOTSTRAP_TRIGGER = "metadata.recovery.rebootstrap.trigger.ms";
     private static final int QUOTA = 10_000;
 
     /** One record is within what a broker lets pass. The next is delayed for longer than the member's session. */
@@ -41,30 +42,38 @@ class KeptMetadataTest {
 
     @Test
     void throttledMemberKeepsItsPartitions(Stack stack) {
+        readUnderQuota(stack, false);
+    }
+
+    @Test
+    void refreshBehindAThrottledFetchOutlastsTheTimeToRebootstrap(Stack stack) {
+        readUnderQuota(stack, true);
+    }
+
+    private void readUnderQuota(Stack stack, boolean refreshesBehindFetch) {
         String topic = stack.createTopic("rows", 1);
+        Quota.limitReads(stack, stack.namespace(), QUOTA);
         Map<String, Object> writer = ClientSettings.producer(new KafkaConfig(stack.bootstrapServers(), Map.of()));
         writer.put(ProducerConfig.COMPRESSION_TYPE_CONFIG, "none");
-        try (var producer = KafkaClients.producer(writer)) {
-            for (int row = 0; row < 2; row++) {
-                var unused = producer.send(new ProducerRecord<>(topic, new byte[RECORD_BYTES]));
-            }
-        }
-        Quota.limitReads(stack, stack.namespace(), QUOTA);
-        Map<String, Object> settings = member(stack.bootstrapServers(), stack.namespace());
-        settings.put(ConsumerConfig.MAX_PARTITION_FETCH_BYTES_CONFIG, 1);
-        settings.put(ConsumerConfig.SESSION_TIMEOUT_MS_CONFIG, 6_000);
+        Map<String, Object> reader = member(stack.bootstrapServers(), stack.namespace());
+        reader.put(ConsumerConfig.SESSION_TIMEOUT_MS_CONFIG, 6_000);
+        reader.put(ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG, refreshesBehindFetch ? 2_000 : 10);
+        reader.put(REBOOTSTRAP_TRIGGER, 5_000);
 
-        try (var consumer = KafkaClients.consumer(settings)) {
+        try (var producer = KafkaClients.producer(writer);
+                var consumer = KafkaClients.consumer(reader)) {
             subscribe(consumer, topic);
-            AtomicInteger longestDelayMillis = new AtomicInteger();
-            var delay = Traffic.READS.delayIn(consumer.metrics());
-            pollUntil(consumer, () -> {
-                longestDelayMillis.accumulateAndGet((int) delay.getAsDouble(), Math::max);
-                return records.get() >= 2 || rebalances.size() > 1;
-            });
+            var unused = producer.send(new ProducerRecord<>(topic, new byte[RECORD_BYTES]));
+            pollUntil(consumer, () -> records.get() == 1);
+            if (refreshesBehindFetch) {
+                // The next fetch now waits in the broker, and a refresh falls due.
+                records.addAndGet(consumer.poll(Duration.ofSeconds(1)).count());
+            }
+            var unusedToo = producer.send(new ProducerRecord<>(topic, new byte[RECORD_BYTES]));
+            pollUntil(consumer, () -> records.get() > 1 || rebalances.size() > 1);
 
             assertThat(rebalances).containsExactly("assigned");
-            assertThat(longestDelayMillis).hasPositiveValue();
+            assertThat(Traffic.READS.delayIn(consumer.metrics()).getAsDouble()).isPositive();
         }
     }
 
@@ -78,7 +87,7 @@ class KeptMetadataTest {
             bootstrap.retarget(broker.port());
             advertised.retarget(broker.port());
             Map<String, Object> settings = member("127.0.0.1:" + bootstrap.port(), "member");
-            settings.put("metadata.recovery.rebootstrap.trigger.ms", 2_000);
+            settings.put(REBOOTSTRAP_TRIGGER, 2_000);
             try (var consumer = KafkaClients.consumer(settings)) {
                 subscribe(consumer, "rows");
                 pollUntil(consumer, () -> !rebalances.isEmpty());
