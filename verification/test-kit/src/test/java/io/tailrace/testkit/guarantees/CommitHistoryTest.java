@@ -9,7 +9,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Set;
-import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 
 class CommitHistoryTest {
@@ -24,13 +23,12 @@ class CommitHistoryTest {
 
     @Test
     void completeOrderedDeliveryIsClean() {
-        history.compare(List.of("b1", "n2", "a1", "n1", "a2", "a3"), Function.identity())
-                .assertClean();
+        history.compare(List.of("b1", "n2", "a1", "n1", "a2", "a3"), id -> id).assertClean();
     }
 
     @Test
     void reportsEachKindOfViolation() {
-        var findings = history.compare(List.of("a2", "a1", "x", "b1", "b1", "a3"), Function.identity());
+        var findings = history.compare(List.of("a2", "a1", "x", "b1", "b1", "a3"), id -> id);
 
         assertThat(findings.missing()).containsExactly("n1", "n2");
         assertThat(findings.duplicated()).containsExactly("b1");
@@ -43,7 +41,7 @@ class CommitHistoryTest {
 
     @Test
     void repeatedRowCountsOnlyAsDuplicate() {
-        var findings = history.compare(List.of("a1", "a2", "a1", "a3", "b1", "n1", "n2"), Function.identity());
+        var findings = history.compare(List.of("a1", "a2", "a1", "a3", "b1", "n1", "n2"), id -> id);
         assertThat(findings.duplicated()).containsExactly("a1");
         assertThat(findings.outOfOrder()).isEmpty();
     }

@@ -32,9 +32,9 @@ record GivenProperties(ConfigurableEnvironment environment) {
 
     /** Returns the value in the test's annotation. */
     Optional<String> inlined(String key) {
-        return Optional.ofNullable(environment.getPropertySources().get(INLINED))
-                .map(source -> source.getProperty(key))
-                .map(value -> resolve(value.toString()));
+        PropertySource<?> source = environment.getPropertySources().get(INLINED);
+        Object value = source == null ? null : source.getProperty(key);
+        return value == null ? Optional.empty() : Optional.of(resolve(value.toString()));
     }
 
     /** Whether the test sets the key, or a placeholder in its value. Asks for no dynamic value, which may start a container. */
