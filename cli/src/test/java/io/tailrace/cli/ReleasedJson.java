@@ -23,10 +23,11 @@ final class ReleasedJson {
 
     private static final String COMMAND = "0190b7a0-0000-7000-8000-000000000001";
 
-    /** Gives the verbs a scheduled command, a key that waits for a missing handler, a secret and a schedule. */
+    /** Gives the verbs a scheduled command, a key that waits for a missing handler, a secret, a schedule and a subscription. */
     static final String ROWS = """
             INSERT INTO tailrace.internal_command (id, command_name, tenant_id, run_at) VALUES ('%s', 'later', 'acme', now() + interval '1 day');
             INSERT INTO tailrace.internal_command (command_name, ordering_key, tenant_id, payload) VALUES ('unhandled', 'k', 'acme', '{"password": "x"}');
+            INSERT INTO tailrace.subscription_start VALUES ('billing', 'sales.*', now(), false);
             SELECT tailrace.declare_schedule('report', 'unhandled', '@yearly')""".formatted(COMMAND);
 
     private final ReleasedSurface released = ReleasedSurface.of("json");
@@ -70,12 +71,16 @@ final class ReleasedJson {
         poll("reconcile", "--dry-run");
         poll("routes explain", "sales.order-placed");
         poll("dlq show", deadLetterId);
+        // The replay in steps has other fields than the dry run below, which waits for all fields of the verb.
+        once("dlq replay", "--steps", deadLetterId);
+        once("dlq replays");
         for (String verb : List.of("replay", "skip", "discard")) {
             poll("dlq " + verb, "--dry-run", deadLetterId);
         }
         addCommandActions();
         addSubscriptionVerbs();
         addContractVerbs();
+        addTopicVerbs();
         Path invalid = Files.writeString(config.resolveSibling("wrong.yml"), "namespace: 1\n");
         add(invalid, "config check");
         Path foreign = Files.writeString(
@@ -101,10 +106,18 @@ final class ReleasedJson {
         Path subscribed = configWith("subscribed.yml", "subscriptions: {billing: {events: ['sales.*']}}");
         add(subscribed, "subscriptions pause", "billing");
         add(subscribed, "subscriptions paused");
+        Path renamed = configWith("renamed.yml", "subscriptions: {invoicing: {events: ['sales.*']}}");
+        add(renamed, "subscriptions rename", "--dry-run", "billing", "invoicing");
         add(subscribed, "subscriptions resume", "billing");
         add(subscribed, "subscriptions rerun", "--dry-run", "--since", "1h", "billing");
         add(subscribed, "erase", "--dry-run", "--tenant", "acme");
         once("subscriptions forget", "--dry-run", "billing");
+    }
+
+    /** The parts are running, so each verb is called in a way that changes nothing. */
+    private void addTopicVerbs() throws IOException {
+        once("topics grow", "--to", "12", "--dry-run");
+        once("topics move", "--from", config.toString(), "--abort");
     }
 
     /** Comes first, because polling {@code status} waits for the fields of an inbound too. */

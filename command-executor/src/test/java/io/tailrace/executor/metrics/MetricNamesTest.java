@@ -21,7 +21,8 @@ import org.junit.jupiter.api.Test;
 /** Tests the executor's metrics and checks their names against the reference documentation. */
 class MetricNamesTest {
 
-    private static final String NAMES = "tailrace_executor_[a-z_]+";
+    private static final String NAMES = "tailrace_executor_(?!endpoint_)[a-z_]+";
+    private static final String ENDPOINT_NAMES = "tailrace_executor_endpoint_[a-z_]+";
 
     /** An event pattern can match any number of names. */
     @Test
@@ -89,6 +90,7 @@ class MetricNamesTest {
                 registry, "shop", new Endpoints().of(URI.create("HTTPS://Shop.invalid/secret?token=1")));
 
         MetricsReference.assertListed("Endpoints", registry);
+        ReleasedSurface.of("metrics", ENDPOINT_NAMES).assertCompatible(MetricsReference.withLabels(registry));
         assertThat(registry.getMeters())
                 .extracting(meter -> meter.getId().getTag("endpoint"))
                 .containsOnly("https://shop.invalid:443");
