@@ -35,11 +35,22 @@ class UpgradeTest {
 
     private static final int THIRD_RELEASE = 17;
 
-    private static final int LATEST_RELEASE = 21;
+    private static final int FOURTH_RELEASE = 21;
+
+    private static final int LATEST_RELEASE = 22;
 
     /** The releases by their last schema version. */
-    private static final Map<Integer, String> RELEASES =
-            Map.of(FIRST_RELEASE, "0.1.0", SECOND_RELEASE, "0.2.0", THIRD_RELEASE, "0.3.0", LATEST_RELEASE, "0.4.0");
+    private static final Map<Integer, String> RELEASES = Map.of(
+            FIRST_RELEASE,
+            "0.1.0",
+            SECOND_RELEASE,
+            "0.2.0",
+            THIRD_RELEASE,
+            "0.3.0",
+            FOURTH_RELEASE,
+            "0.4.0",
+            LATEST_RELEASE,
+            "0.5.0");
 
     /** System property with the version of the release to record. */
     private static final String RECORD_PROPERTY = "schema.record";
@@ -59,7 +70,10 @@ class UpgradeTest {
         "ALL, 17, true",
         "INBOX, 21, false",
         "ALL, 21, false",
-        "ALL, 21, true"
+        "ALL, 21, true",
+        "INBOX, 22, false",
+        "ALL, 22, false",
+        "ALL, 22, true"
     })
     void upgradedSchemaEqualsFreshSchema(Scope scope, int version, boolean partitioned, Stack stack) throws Exception {
         Ownership ownership = SchemaTestDatabase.ownership(stack);
@@ -93,7 +107,7 @@ class UpgradeTest {
 
     @ParameterizedTest
     @Tag("long")
-    @CsvSource({"ALL, 11", "ALL, 13", "ALL, 17", "INBOX, 21", "ALL, 21"})
+    @CsvSource({"ALL, 11", "ALL, 13", "ALL, 17", "INBOX, 21", "ALL, 21", "INBOX, 22", "ALL, 22"})
     void scriptOfTheTablesUpgradesToTheFreshSchema(Scope scope, int version, Stack stack) throws Exception {
         try (Connection connection = stack.connect()) {
             connection.setAutoCommit(false);
@@ -117,7 +131,7 @@ class UpgradeTest {
         String schedule = "SELECT outcome FROM tailrace.schedule_command('reindex', 'x', 'ignore', tenant_id => %s)";
         try (Connection connection = stack.connect()) {
             connection.setAutoCommit(false);
-            installRelease(connection, Scope.ALL, LATEST_RELEASE);
+            installRelease(connection, Scope.ALL, FOURTH_RELEASE);
             SchemaTestDatabase.rows(connection, schedule.formatted("'north'"));
             connection.setAutoCommit(true);
 
@@ -223,7 +237,7 @@ class UpgradeTest {
     @Test
     void upgradeMarksOnlyWhatAnErasureHasCancelled(Stack stack) throws Exception {
         try (Connection connection = stack.connect()) {
-            installRelease(connection, Scope.INBOX, 21);
+            installRelease(connection, Scope.INBOX, FOURTH_RELEASE);
             stack.execute("""
                     INSERT INTO tailrace.delivery (subscription, event_id, source, status, event_name, ordering_key, place, failed_at, last_error)
                     SELECT 'billing', gen_random_uuid(), 's', 'CANCELLED', * FROM (VALUES
@@ -242,7 +256,7 @@ class UpgradeTest {
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {FIRST_RELEASE, SECOND_RELEASE, THIRD_RELEASE, LATEST_RELEASE})
+    @ValueSource(ints = {FIRST_RELEASE, SECOND_RELEASE, THIRD_RELEASE, FOURTH_RELEASE, LATEST_RELEASE})
     void adoptionFindsTheReleaseOfTablesWithoutHistory(int version, Stack stack) throws Exception {
         try (Connection connection = stack.connect()) {
             connection.setAutoCommit(false);
