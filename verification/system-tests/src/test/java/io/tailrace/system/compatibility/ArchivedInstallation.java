@@ -49,6 +49,8 @@ final class ArchivedInstallation implements AutoCloseable {
             "app.effect",
             "app.switch",
             "tailrace.outbox",
+            // Before the commands, whose trigger would insert reservations of its own.
+            "tailrace.dedup_reservation",
             "tailrace.internal_command",
             "tailrace.delivery",
             "tailrace.pause",
@@ -65,7 +67,10 @@ final class ArchivedInstallation implements AutoCloseable {
             "tailrace.erased_event",
             "tailrace.cancel_request",
             "tailrace.inbound_record",
-            "tailrace.inbound_position");
+            "tailrace.inbound_position",
+            "tailrace.inbound_start",
+            "tailrace.subscription_start",
+            "tailrace.run_log");
 
     private final Stack stack;
     private final Path directory;
@@ -169,12 +174,18 @@ final class ArchivedInstallation implements AutoCloseable {
                 ZipOutputStream zip = new ZipOutputStream(new GZIPOutputStream(out), StandardCharsets.UTF_8);
                 Stream<Path> files = Files.walk(directory)) {
             zip.setLevel(0);
-            for (Path path : files.filter(Files::isRegularFile).sorted().toList()) {
+            for (Path path :
+                    files.filter(ArchivedInstallation::isWorthKeeping).sorted().toList()) {
                 zip.putNextEntry(new ZipEntry(directory.relativize(path).toString()));
                 Files.copy(path, zip);
                 zip.closeEntry();
             }
         }
+    }
+
+    /** The broker removes a deleted topic's directories only later, and each has 20 MiB of empty indexes. */
+    private static boolean isWorthKeeping(Path path) {
+        return Files.isRegularFile(path) && !path.getParent().toString().endsWith("-delete");
     }
 
     private static void unpack(InputStream file, Path directory) throws IOException {

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.tailrace.broker.client.AdminCalls;
-import io.tailrace.broker.client.ClientSettings;
 import io.tailrace.broker.client.KafkaClients;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.embedded.harness.SqlRunner;
@@ -20,7 +19,6 @@ import java.util.List;
 import java.util.Optional;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
-import org.apache.kafka.clients.producer.KafkaProducer;
 
 /**
  * Creates the received events and the receiver's positions of a recorded installation, and checks them in a restored
@@ -108,17 +106,20 @@ final class RecordedInbound {
                 .untilAsserted(() -> assertThat(app.effectsOf(STOPPED)).containsExactly(1, 2, 3));
     }
 
-    void assertRepeatsMatchStoredIds() throws SQLException {
+    /** @param hasDigests whether the release has stored each record's digest, as all since 0.5.0 do */
+    void assertRepeatsMatchStoredIds(boolean hasDigests) throws SQLException {
         List<String> stored = receivedRows();
         repeatRecords();
         assertThat(receivedRows()).as("rows after the repeats").containsExactlyElementsOf(stored);
 
-        // The inbox can outlast the outbox, and knows an event by its id alone.
-        pipeline.stack()
-                .execute("DELETE FROM tailrace.outbox WHERE %s AND ordering_key <> '%s'"
-                        .formatted(IS_RECEIVED, STOPPED));
-        repeatRecords();
-        assertThat(receivedRows()).as("rows that were stored again").containsExactlyElementsOf(stored);
+        if (!hasDigests) {
+            // The inbox can outlast the outbox, and knows an event by its id alone.
+            pipeline.stack()
+                    .execute("DELETE FROM tailrace.outbox WHERE %s AND ordering_key <> '%s'"
+                            .formatted(IS_RECEIVED, STOPPED));
+            repeatRecords();
+            assertThat(receivedRows()).as("rows that were stored again").containsExactlyElementsOf(stored);
+        }
 
         send(SentRecord.WITH_ID.stream()
                 .map(sent -> SentRecord.numbered(sent.key(), 2, ""))
@@ -164,17 +165,15 @@ final class RecordedInbound {
         int sent = TopicReader.on(pipeline.config().kafka().bootstrapServers())
                 .read(SentRecord.PARTNER, SentRecord.WAREHOUSE)
                 .size();
+        String received =
+                "SELECT coalesce(sum(next_offset), 0) FROM tailrace.inbound_position WHERE topic IN ('%s', '%s')"
+                        .formatted(SentRecord.PARTNER, SentRecord.WAREHOUSE);
         await("the positions reach the topics' ends")
                 .atMost(TIMEOUT)
-                .untilAsserted(() -> assertThat(
-                                app.queryLong("SELECT coalesce(sum(next_offset), 0) FROM tailrace.inbound_position"))
-                        .isEqualTo(sent));
+                .untilAsserted(() -> assertThat(app.queryLong(received)).isEqualTo(sent));
     }
 
     private void send(List<SentRecord> records) {
-        try (KafkaProducer<byte[], byte[]> producer =
-                KafkaClients.producer(ClientSettings.producer(pipeline.config().kafka()))) {
-            records.forEach(record -> AdminCalls.await(producer.send(record.toProducerRecord())));
-        }
+        SentRecord.send(pipeline.config().kafka(), records);
     }
 }

@@ -63,7 +63,6 @@ class RecordedInstallationTest {
     @TempDir
     Path directory;
 
-    /** @param migrated false when the parts are upgraded before the schema */
     @ParameterizedTest
     @CsvSource({
         "installation-0.1.0.zip.gz, true",
@@ -73,9 +72,7 @@ class RecordedInstallationTest {
     })
     void everyRowArrivesOnce(String recorded, boolean migrated, Stack stack) throws Exception {
         try (ArchivedInstallation installation = restore(recorded, stack);
-                TestPipeline pipeline = migrated
-                        ? TestPipeline.migrated(stack, installation.settings())
-                        : TestPipeline.unmigrated(stack, installation.settings())) {
+                TestPipeline pipeline = open(installation, migrated, stack)) {
             TestApplication app = TestApplication.attach(stack);
             pipeline.start(PipelineStage.ROUTER, PipelineStage.ENGINE);
             try (CommandExecutor executor = executor(pipeline, PAUSED, MISSING)) {
@@ -93,9 +90,7 @@ class RecordedInstallationTest {
     @CsvSource({"installation-0.3.0.zip.gz, true", "installation-0.3.0.zip.gz, false"})
     void rowsSchedulesLimitsAndHistoryContinue(String recorded, boolean migrated, Stack stack) throws Exception {
         try (ArchivedInstallation installation = restore(recorded, stack);
-                TestPipeline pipeline = migrated
-                        ? TestPipeline.migrated(stack, installation.settings())
-                        : TestPipeline.unmigrated(stack, installation.settings())) {
+                TestPipeline pipeline = open(installation, migrated, stack)) {
             TestApplication app = TestApplication.attach(stack);
             RecordedFeatures features = new RecordedFeatures(app, pipeline.configure(RecordedFeatures::settings));
             features.setAgeOfSpentPermits(Duration.ZERO);
@@ -122,42 +117,93 @@ class RecordedInstallationTest {
     @ValueSource(booleans = {true, false})
     void contractsReceivedEventsQueuedCommandsAndErasureContinue(boolean migrated, Stack stack) throws Exception {
         try (ArchivedInstallation installation = restore("installation-0.4.0.zip.gz", stack);
-                TestPipeline pipeline = migrated
-                        ? TestPipeline.migrated(stack, installation.settings())
-                        : TestPipeline.unmigrated(stack, installation.settings())) {
+                TestPipeline pipeline = open(installation, migrated, stack)) {
             TestApplication app = TestApplication.attach(stack);
-            RecordedFeatures features = new RecordedFeatures(app, pipeline.configure(RecordedFeatures::settings));
-            RecordedInbound inbound = new RecordedInbound(app, pipeline.configure(RecordedInbound::settings));
-            RecordedErasure erasure = new RecordedErasure(app, pipeline.configure(RecordedErasure::settings));
-            RecordedDeduplication deduplication = new RecordedDeduplication(app);
-            RecordedContracts contracts = new RecordedContracts(pipeline, directory);
-            contracts.allowFractions();
-            inbound.constrainOutbox();
-            erasure.makeDeletionsRecent();
-            features.setAgeOfSpentPermits(Duration.ZERO);
-            String schedules = features.scheduleDefinitions();
-            features.assertRecordedHistory();
-            deduplication.assertRepeatsFindRecordedCommands();
-            pipeline.configure(contracts::settings).start(PipelineStage.ROUTER, PipelineStage.ENGINE);
-            try (CommandExecutor executor = executor(pipeline, PAUSED, MISSING, RecordedFeatures.LIMITED)) {
-                executor.start();
-                contracts.assertViolationsCanBeReadAndReplayed();
-                contracts.assertNewEventsAreChecked();
-                erasure.assertKeysContinueWithoutErasedRows();
-                inbound.assertReadingContinuesAtStoredPositions();
-                inbound.assertRepeatsMatchStoredIds();
-                deduplication.assertEachRunsOnce();
-                erasure.assertNothingCameBack();
-                finishRowsAndSchedules(app, pipeline, features, schedules);
-            }
+            RecordedErasure erasure = finishAllFeatures(
+                    app, pipeline, handlers(PAUSED, MISSING, RecordedFeatures.LIMITED), false, () -> {});
             assertResults(app, installation, pipeline);
-            features.awaitInHistory(PAUSED);
             if (migrated) {
                 erasure.assertNewSubscriptionSkipsErasedEvents();
             } else {
                 assertThat(pipeline.run("erase --key event-done")).contains("3 events", "Until tailrace db migrate");
             }
         }
+    }
+
+    /** Like {@link #contractsReceivedEventsQueuedCommandsAndErasureContinue}, with the features of 0.5.0. */
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void tenantsOutcomesAndChangedInstallationContinue(boolean migrated, Stack stack) throws Exception {
+        try (ArchivedInstallation installation = restore("installation-0.5.0.zip.gz", stack);
+                TestPipeline pipeline = open(installation, migrated, stack)) {
+            TestApplication app = TestApplication.attach(stack);
+            RecordedChanges changes = new RecordedChanges(pipeline.configure(RecordedChanges::settingsAfter));
+            RecordedTenants tenants = new RecordedTenants(app, pipeline);
+            RecordedOutcomes outcomes = new RecordedOutcomes(app, pipeline);
+            tenants.assertRepeatsFindEachTenantsCommand();
+            outcomes.assertRunsWithoutAttemptAreKnown();
+            Handlers.Builder handlers =
+                    handlers(PAUSED, MISSING, RecordedFeatures.LIMITED).add(changes.handlerAfter());
+            RecordedErasure erasure = finishAllFeatures(app, pipeline, handlers, true, () -> {
+                changes.assertRenamedSubscriptionContinues();
+                tenants.assertPausedTenantRunsOnlyAfterResume();
+                outcomes.assertDeathInsertsOneCommand();
+            });
+            assertResults(app, installation, pipeline);
+            erasure.assertNewSubscriptionSkipsErasedEvents();
+        }
+    }
+
+    private interface Checks {
+        void run() throws Exception;
+    }
+
+    /**
+     * Finishes the rows of all features that 0.4.0 has.
+     *
+     * @param laterFeatures runs while all parts do
+     */
+    private RecordedErasure finishAllFeatures(
+            TestApplication app,
+            TestPipeline pipeline,
+            Handlers.Builder handlers,
+            boolean hasDigests,
+            Checks laterFeatures)
+            throws Exception {
+        RecordedFeatures features = new RecordedFeatures(app, pipeline.configure(RecordedFeatures::settings));
+        RecordedInbound inbound = new RecordedInbound(app, pipeline.configure(RecordedInbound::settings));
+        RecordedErasure erasure = new RecordedErasure(app, pipeline.configure(RecordedErasure::settings));
+        RecordedDeduplication deduplication = new RecordedDeduplication(app);
+        RecordedContracts contracts = new RecordedContracts(pipeline, directory);
+        contracts.allowFractions();
+        inbound.constrainOutbox();
+        erasure.makeDeletionsRecent();
+        features.setAgeOfSpentPermits(Duration.ZERO);
+        String schedules = features.scheduleDefinitions();
+        features.assertRecordedHistory();
+        deduplication.assertRepeatsFindRecordedCommands();
+        pipeline.configure(contracts::settings).start(PipelineStage.ROUTER, PipelineStage.ENGINE);
+        try (CommandExecutor executor = pipeline.newExecutor(handlers.build())) {
+            executor.start();
+            contracts.assertViolationsCanBeReadAndReplayed();
+            contracts.assertNewEventsAreChecked();
+            erasure.assertKeysContinueWithoutErasedRows();
+            inbound.assertReadingContinuesAtStoredPositions();
+            inbound.assertRepeatsMatchStoredIds(hasDigests);
+            deduplication.assertEachRunsOnce();
+            erasure.assertNothingCameBack();
+            laterFeatures.run();
+            finishRowsAndSchedules(app, pipeline, features, schedules);
+        }
+        features.awaitInHistory(PAUSED);
+        return erasure;
+    }
+
+    /** @param migrated false when the parts are upgraded before the schema */
+    private static TestPipeline open(ArchivedInstallation installation, boolean migrated, Stack stack) {
+        return migrated
+                ? TestPipeline.migrated(stack, installation.settings())
+                : TestPipeline.unmigrated(stack, installation.settings());
     }
 
     /** @param schedules their definitions before the executor started */
@@ -265,7 +311,9 @@ class RecordedInstallationTest {
                                     + TestApplication.COMMANDS
                                     + " WHERE status <> 'COMPLETED' AND ordering_key <> 'cancelled'"))
                             .isEqualTo("null");
-                    assertThat(app.queryLong("SELECT count(*) FROM tailrace.delivery WHERE status = 'COMPLETED'"))
+                    assertThat(
+                                    app.queryLong(
+                                            "SELECT count(*) FROM tailrace.delivery WHERE subscription = 'billing' AND status = 'COMPLETED'"))
                             .isEqualTo(app.queryLong("SELECT count(*) FROM " + TestApplication.EVENTS
                                     + " WHERE event_name = 'shop.order'"));
                 });
@@ -304,11 +352,17 @@ class RecordedInstallationTest {
             RecordedInbound inbound = new RecordedInbound(app, pipeline.configure(RecordedInbound::settings));
             RecordedErasure erasure = new RecordedErasure(app, pipeline.configure(RecordedErasure::settings));
             RecordedContracts contracts = new RecordedContracts(pipeline, directory.resolve("data"));
+            RecordedChanges changes = new RecordedChanges(pipeline.configure(RecordedChanges::settingsBefore));
+            RecordedTenants tenants = new RecordedTenants(app, pipeline);
             contracts.writeFiles();
             inbound.constrainOutbox();
             pipeline.configure(contracts::settings).start(PipelineStage.ROUTER, PipelineStage.ENGINE);
             inbound.createTopics();
-            try (CommandExecutor executor = executor(pipeline, PAUSED, RecordedFeatures.LIMITED)) {
+            changes.createTopic();
+            tenants.pause();
+            try (CommandExecutor executor = pipeline.newExecutor(handlers(PAUSED, RecordedFeatures.LIMITED)
+                    .add(changes.handlerBefore())
+                    .build())) {
                 new PauseAdmin(pipeline.config().source()).pause(PAUSED, "tester", "stocktaking");
                 executor.start();
                 createRowsInEveryState(app);
@@ -316,8 +370,12 @@ class RecordedInstallationTest {
                 inbound.create();
                 erasure.eraseDeadRows();
                 new RecordedDeduplication(app).create();
+                tenants.create();
+                new RecordedOutcomes(app, pipeline).create();
+                changes.create();
                 features.create();
             }
+            changes.renameAndGrow();
             killExecutorDuringRun(stack, app, pipeline, BillingHandler.writeServiceFile(directory.resolve("classes")));
             inbound.sendUnreadRecord();
             erasure.insertUnreadRows();
@@ -419,11 +477,13 @@ class RecordedInstallationTest {
     }
 
     private static CommandExecutor executor(TestPipeline pipeline, String... aliases) {
-        Handlers handlers = Handlers.builder()
+        return pipeline.newExecutor(handlers(aliases).build());
+    }
+
+    private static Handlers.Builder handlers(String... aliases) {
+        return Handlers.builder()
                 .add(new EffectHandler())
                 .add(new BillingHandler())
-                .add(new AliasHandler(Set.of(aliases)))
-                .build();
-        return pipeline.newExecutor(handlers);
+                .add(new AliasHandler(Set.of(aliases)));
     }
 }

@@ -2,7 +2,12 @@ package io.tailrace.system.compatibility;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.tailrace.broker.client.AdminCalls;
+import io.tailrace.broker.client.ClientSettings;
+import io.tailrace.broker.client.KafkaClients;
+import io.tailrace.contract.config.KafkaConfig;
 import java.util.List;
+import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 
 /**
@@ -53,7 +58,13 @@ record SentRecord(String topic, int partition, String key, String headers, Strin
                 PARTNER, 1, key, CLOUD_EVENT + "ce_source=/partner ce_id=" + key + n, "{\"n\":" + n + moreFields + "}");
     }
 
-    ProducerRecord<byte[], byte[]> toProducerRecord() {
+    static void send(KafkaConfig kafka, List<SentRecord> records) {
+        try (KafkaProducer<byte[], byte[]> producer = KafkaClients.producer(ClientSettings.producer(kafka))) {
+            records.forEach(record -> AdminCalls.await(producer.send(record.toProducerRecord())));
+        }
+    }
+
+    private ProducerRecord<byte[], byte[]> toProducerRecord() {
         var record = new ProducerRecord<>(topic, partition, key.getBytes(UTF_8), value.getBytes(UTF_8));
         for (String header : headers.split(" ", -1)) {
             String[] nameAndValue = header.split("=", 2);
