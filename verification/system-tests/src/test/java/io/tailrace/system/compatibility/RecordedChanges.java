@@ -5,12 +5,14 @@ import static org.awaitility.Awaitility.await;
 
 import io.tailrace.broker.client.AdminCalls;
 import io.tailrace.broker.client.KafkaClients;
+import io.tailrace.embedded.harness.SqlRunner;
 import io.tailrace.executor.handler.EventHandler;
 import io.tailrace.executor.handler.Result;
 import io.tailrace.operations.deadletter.DeadLetterFilter;
 import io.tailrace.system.fixture.PipelineSettings;
 import io.tailrace.system.fixture.PipelineStage;
 import io.tailrace.system.fixture.TestPipeline;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -54,6 +56,7 @@ final class RecordedChanges {
                 .route("books.*")
                 .subscription(name, "books.entry")
                 .with("subscriptions." + name + ".on-dead-letter", "halt-key")
+                .with("subscriptions." + name + ".from", "latest")
                 .with("inbound.depot.topics", TOPIC)
                 .with("inbound.depot.event-name", "books.{kind}")
                 .with("inbound.depot.event-id", "{MessageId}")
@@ -76,12 +79,13 @@ final class RecordedChanges {
         });
     }
 
-    /** Must run before an executor starts. */
+    /** Must run before an executor starts, so that the subscription skips the topic's first record. */
     void createTopic() {
         try (Admin admin = KafkaClients.admin(pipeline.config().kafka())) {
             AdminCalls.await(admin.createTopics(List.of(new NewTopic(TOPIC, 1, (short) 1)))
                     .all());
         }
+        SentRecord.send(pipeline.config().kafka(), List.of(entry("history", 0)));
     }
 
     /** Leaves a handled event, a dead one, and a third that waits behind it. Needs all parts running. */
@@ -110,13 +114,29 @@ final class RecordedChanges {
         pipeline.configure(RecordedChanges::settingsAfter).start(PipelineStage.ROUTER, PipelineStage.ENGINE);
     }
 
-    void assertRenamedSubscriptionContinues() {
+    /** Returns when each subscription and each received topic began, which no later executor may change. */
+    List<String> starts() throws SQLException {
+        return new SqlRunner(pipeline.stack().jdbcUrl()).texts("""
+                SELECT concat_ws(' ', subscription, pattern, since, from_earliest) FROM tailrace.subscription_start
+                UNION ALL SELECT concat_ws(' ', topic, started_at) FROM tailrace.inbound_start""");
+    }
+
+    /** @param starts as they were before an executor started */
+    void assertRenamedSubscriptionContinues(List<String> starts) throws SQLException {
         assertThat(pipeline.run(RENAME)).contains("already-renamed");
         // The id from the template makes the first record a repeat, although its content differs.
         SentRecord.send(pipeline.config().kafka(), List.of(entry("a", 9), entry("d", 4)));
+        // The new name gets its dead letter only once an executor has run it.
+        await("the dead letter under the new name")
+                .atMost(TIMEOUT)
+                .until(() -> pipeline.deadLetters()
+                                .list(NEW_NAME, DeadLetterFilter.ALL)
+                                .size()
+                        == 1);
         pipeline.run("dlq replay --channel " + NEW_NAME + " --key article-7");
         await("the last event").atMost(TIMEOUT).until(() -> handled.contains(4));
         assertThat(handled).containsExactly(2, 3, 4);
+        assertThat(starts()).containsExactlyInAnyOrderElementsOf(starts);
     }
 
     private static SentRecord entry(String id, int n) {

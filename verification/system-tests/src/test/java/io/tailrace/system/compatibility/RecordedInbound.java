@@ -38,6 +38,10 @@ final class RecordedInbound {
 
     private static final String SWITCH = "accepted";
 
+    /** Two events with one id, which only their digests tell apart. */
+    private static final List<SentRecord> SHARING_AN_ID =
+            List.of(SentRecord.withSharedId(1), SentRecord.withSharedId(2));
+
     private final TestApplication app;
     private final TestPipeline pipeline;
 
@@ -76,6 +80,7 @@ final class RecordedInbound {
     /** Needs all parts running. */
     void create() {
         send(SentRecord.WITH_ID);
+        send(SHARING_AN_ID);
         send(List.of(
                 SentRecord.PLAIN,
                 SentRecord.NAMELESS,
@@ -85,6 +90,7 @@ final class RecordedInbound {
         awaitAllReceived();
         await("received events").atMost(TIMEOUT).untilAsserted(() -> {
             assertEachArrivedOnce();
+            assertThat(app.effectsOf(SHARING_AN_ID.get(0).key())).containsExactly(1, 2);
             assertThat(pipeline.deadLetters().list(BillingHandler.BILLING, DeadLetterFilter.ALL))
                     .anyMatch(letter -> letter.orderingKey().equals(Optional.of(STOPPED)));
         });
@@ -112,7 +118,11 @@ final class RecordedInbound {
         repeatRecords();
         assertThat(receivedRows()).as("rows after the repeats").containsExactlyElementsOf(stored);
 
-        if (!hasDigests) {
+        if (hasDigests) {
+            send(List.of(SHARING_AN_ID.get(1)));
+            awaitAllReceived();
+            assertThat(receivedRows()).as("rows after a shared id's repeat").containsExactlyElementsOf(stored);
+        } else {
             // The inbox can outlast the outbox, and knows an event by its id alone.
             pipeline.stack()
                     .execute("DELETE FROM tailrace.outbox WHERE %s AND ordering_key <> '%s'"

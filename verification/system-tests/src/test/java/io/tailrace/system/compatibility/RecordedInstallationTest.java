@@ -140,12 +140,13 @@ class RecordedInstallationTest {
             RecordedChanges changes = new RecordedChanges(pipeline.configure(RecordedChanges::settingsAfter));
             RecordedTenants tenants = new RecordedTenants(app, pipeline);
             RecordedOutcomes outcomes = new RecordedOutcomes(app, pipeline);
+            List<String> starts = changes.starts();
             tenants.assertRepeatsFindEachTenantsCommand();
             outcomes.assertRunsWithoutAttemptAreKnown();
             Handlers.Builder handlers =
                     handlers(PAUSED, MISSING, RecordedFeatures.LIMITED).add(changes.handlerAfter());
             RecordedErasure erasure = finishAllFeatures(app, pipeline, handlers, true, () -> {
-                changes.assertRenamedSubscriptionContinues();
+                changes.assertRenamedSubscriptionContinues(starts);
                 tenants.assertPausedTenantRunsOnlyAfterResume();
                 outcomes.assertDeathInsertsOneCommand();
             });

@@ -20,7 +20,7 @@ final class RecordedOutcomes {
 
     private static final String KEY = "export";
     private static final String SWITCH = "exported";
-    /** Has no handler, so it stays pending. */
+    /** Has no handler and stays pending. The final counts leave it out, because it has no ordering key. */
     private static final String ON_DEAD = "shop.export-failed";
 
     private final TestApplication app;

@@ -10,18 +10,25 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * Creates a paused tenant and two tenants with the same {@code dedup_key} in a recorded installation, and checks them in
- * a restored one. Each command's ordering key is its tenant. Not thread-safe.
+ * Creates a paused tenant and each stored form of a {@code dedup_key} in a recorded installation, and checks them in a
+ * restored one. Not thread-safe.
  */
 final class RecordedTenants {
 
     private static final Duration TIMEOUT = Duration.ofMinutes(3);
+    private static final String PAUSE = "shop.*@west";
 
-    private static final String PAUSED = "west";
-    private static final String PAUSE = "shop.*@" + PAUSED;
+    /** @param key the ordering key, which no other command has */
+    private record Request(String key, String tenant, String dedupKey) {}
 
-    /** The first has the plain form of the {@code dedup_key}, and the second has the form with its own name. */
-    private static final List<String> SHARING_A_KEY = List.of("east", "centre");
+    private static final Request FOR_ALL = new Request("totals", "east", "tailrace.all:totals");
+
+    /** The first keeps the plain form of its {@code dedup_key}, and the second gets the form with its tenant. */
+    private static final List<Request> SCHEDULED = List.of(
+            new Request("east-index", "east", "reindex"), new Request("centre-index", "centre", "reindex"), FOR_ALL);
+
+    private static final Request PAUSED_BEFORE = new Request("west-invoice", "west", "invoice");
+    private static final Request PAUSED_AFTER = new Request("west-reminder", "west", "reminder");
 
     private final TestApplication app;
     private final TestPipeline pipeline;
@@ -38,48 +45,56 @@ final class RecordedTenants {
 
     /** Needs all parts running. */
     void create() throws SQLException {
-        for (String tenant : SHARING_A_KEY) {
-            assertThat(schedule(tenant, "reindex", "2999-01-01")).startsWith("SCHEDULED");
+        for (Request request : SCHEDULED) {
+            assertThat(schedule(request, "2999-01-01")).startsWith("SCHEDULED");
         }
-        schedule(PAUSED, "invoice", "now");
-        await("the paused tenant's command").atMost(TIMEOUT).untilAsserted(this::assertPausedTenantWaits);
+        schedule(PAUSED_BEFORE, "now");
+        awaitPaused(PAUSED_BEFORE);
     }
 
     void assertRepeatsFindEachTenantsCommand() throws SQLException {
-        for (String tenant : SHARING_A_KEY) {
-            assertThat(schedule(tenant, "reindex", "now")).isEqualTo("IGNORED " + commandOf(tenant));
+        for (Request request : SCHEDULED) {
+            assertThat(schedule(request, "now")).isEqualTo("IGNORED " + idOf(request));
         }
+        assertThat(schedule(new Request("other-totals", "centre", FOR_ALL.dedupKey()), "now"))
+                .isEqualTo("IGNORED " + idOf(FOR_ALL));
     }
 
     void assertPausedTenantRunsOnlyAfterResume() throws SQLException {
-        for (String tenant : SHARING_A_KEY) {
-            pipeline.run("commands run-now " + commandOf(tenant));
-            awaitOneRun(tenant);
+        schedule(PAUSED_AFTER, "now");
+        for (Request request : SCHEDULED) {
+            pipeline.run("commands run-now " + idOf(request));
+            awaitOneRun(request);
         }
-        assertPausedTenantWaits();
+        awaitPaused(PAUSED_BEFORE);
+        awaitPaused(PAUSED_AFTER);
         pipeline.run("commands resume " + PAUSE);
-        awaitOneRun(PAUSED);
+        awaitOneRun(PAUSED_BEFORE);
+        awaitOneRun(PAUSED_AFTER);
     }
 
-    private void assertPausedTenantWaits() throws SQLException {
-        assertThat(pipeline.run("commands list -o json --tenant " + PAUSED)).contains("\"state\" : \"paused\"");
-        assertThat(app.effectsOf(PAUSED)).isEmpty();
-    }
-
-    private void awaitOneRun(String tenant) {
-        await("the command of " + tenant)
+    private void awaitPaused(Request request) {
+        await("the pause of " + request.key())
                 .atMost(TIMEOUT)
-                .untilAsserted(() -> assertThat(app.effectsOf(tenant)).containsExactly(1));
+                .untilAsserted(() -> assertThat(pipeline.run("commands list -o json --key " + request.key()))
+                        .contains("\"state\" : \"paused\""));
     }
 
-    private String commandOf(String tenant) throws SQLException {
-        return app.queryString("SELECT id FROM %s WHERE tenant_id = '%s'".formatted(TestApplication.COMMANDS, tenant));
+    private void awaitOneRun(Request request) {
+        await("the run of " + request.key())
+                .atMost(TIMEOUT)
+                .untilAsserted(() -> assertThat(app.effectsOf(request.key())).containsExactly(1));
+    }
+
+    private String idOf(Request request) throws SQLException {
+        return app.queryString(
+                "SELECT id FROM %s WHERE ordering_key = '%s'".formatted(TestApplication.COMMANDS, request.key()));
     }
 
     /** Returns the outcome and the id. */
-    private String schedule(String tenant, String dedupKey, String runAt) throws SQLException {
+    private String schedule(Request request, String runAt) throws SQLException {
         return app.queryString("""
-                SELECT outcome || ' ' || scheduled FROM tailrace.schedule_command('shop.work', '%2$s', 'ignore',
-                    ordering_key => '%1$s', tenant_id => '%1$s', run_at => '%3$s', payload => '{"n":1}')""".formatted(tenant, dedupKey, runAt));
+                SELECT outcome || ' ' || scheduled FROM tailrace.schedule_command('shop.work', '%s', 'ignore',
+                    ordering_key => '%s', tenant_id => '%s', run_at => '%s', payload => '{"n":1}')""".formatted(request.dedupKey(), request.key(), request.tenant(), runAt));
     }
 }

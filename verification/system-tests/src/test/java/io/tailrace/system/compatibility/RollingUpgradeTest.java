@@ -26,7 +26,6 @@ import java.sql.Statement;
 import java.time.Duration;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
@@ -83,9 +82,8 @@ class RollingUpgradeTest {
         }
     }
 
-    /** Neither release states a partition count, and their defaults differ. */
+    /** Neither version states a partition count, and before 0.5.0 the default was another. */
     @Test
-    @Tag("long")
     void releaseJoinsANewOrGrownNamespaceButNotAGrowingOne(Stack stack) throws Exception {
         TestApplication app = TestApplication.create(stack);
         Path release = Path.of(releaseClassPath()
@@ -100,7 +98,7 @@ class RollingUpgradeTest {
             PartitionHistory.store(pipeline.config(), StoredCount.growing(3, 6));
             ChildPart refused = pipeline.startAllInChild(release);
             assertThat(refused.awaitExit()).isNotZero();
-            assertThat(refused.console()).contains("growing 3 6");
+            assertThat(refused.console()).containsPattern("growing (from )?3 (to )?6");
             PartitionHistory.store(pipeline.config(), StoredCount.ready(3));
 
             pipeline.run("topics grow --to 6");

@@ -58,6 +58,11 @@ record SentRecord(String topic, int partition, String key, String headers, Strin
                 PARTNER, 1, key, CLOUD_EVENT + "ce_source=/partner ce_id=" + key + n, "{\"n\":" + n + moreFields + "}");
     }
 
+    static SentRecord withSharedId(int n) {
+        return new SentRecord(
+                PARTNER, 0, "in-shared", CLOUD_EVENT + "ce_source=/partner ce_id=shared", "{\"n\":" + n + "}");
+    }
+
     static void send(KafkaConfig kafka, List<SentRecord> records) {
         try (KafkaProducer<byte[], byte[]> producer = KafkaClients.producer(ClientSettings.producer(kafka))) {
             records.forEach(record -> AdminCalls.await(producer.send(record.toProducerRecord())));
