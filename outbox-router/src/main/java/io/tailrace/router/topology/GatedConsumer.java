@@ -51,6 +51,7 @@ final class GatedConsumer extends StreamsConsumer {
     private final BooleanSupplier isGatePaused;
     private final Runnable beforeJoining;
     private final SubscriptionIntake subscriptions;
+    private final OffsetCorrector corrector;
     private final CommitPacer commits;
     private final Throttling throttling;
     private final DoubleSupplier throttleMillis;
@@ -85,6 +86,7 @@ final class GatedConsumer extends StreamsConsumer {
         this.isStopping = isStopping;
         this.beforeJoining = beforeJoining;
         this.subscriptions = new SubscriptionIntake(this, offsetInitializer);
+        this.corrector = new OffsetCorrector(this, offsetInitializer);
         this.commits = commits;
         this.departure = new GroupDeparture(isStopping, this::leaveGroup);
     }
@@ -153,6 +155,7 @@ final class GatedConsumer extends StreamsConsumer {
     private void forget(Collection<TopicPartition> unassigned) {
         hasRebalanced = true;
         subscriptions.onRemoved(unassigned);
+        corrector.onRemoved(unassigned);
         pausedByStreams.removeAll(unassigned);
     }
 
@@ -229,6 +232,20 @@ final class GatedConsumer extends StreamsConsumer {
                 && subscriptions.isSettled()
                 && !isGatePaused.getAsBoolean()
                 && !isStopping.getAsBoolean();
+    }
+
+    /** Kafka Streams calls this whenever a task is about to run, and before it resumes the task's partitions. */
+    @Override
+    public Map<TopicPartition, OffsetAndMetadata> committed(Set<TopicPartition> partitions) {
+        Set<TopicPartition> waiting = new HashSet<>(paused());
+        waiting.removeAll(subscriptions.held());
+        return corrector.correct(super.committed(partitions), waiting);
+    }
+
+    /** {@link SubscriptionIntake} calls this before it resumes a subscription's partitions. */
+    @Override
+    public Map<TopicPartition, OffsetAndMetadata> committed(Set<TopicPartition> partitions, Duration timeout) {
+        return corrector.correct(super.committed(partitions, timeout), partitions);
     }
 
     /** Kafka Streams commits through this method when it uses no transactions. */

@@ -4,6 +4,7 @@ import io.tailrace.broker.client.FailureKinds;
 import io.tailrace.broker.client.MetadataLag;
 import io.tailrace.broker.offsets.GroupOffsetInitializer;
 import io.tailrace.broker.offsets.OffsetJournal;
+import io.tailrace.broker.offsets.RewoundOffsets;
 import io.tailrace.broker.offsets.TopicLosses;
 import io.tailrace.broker.topic.PartitionCountCheck;
 import io.tailrace.contract.StartRefused;
@@ -101,6 +102,17 @@ public final class RouterOffsetInitializer {
             LOG.info("Other routers are running; the offsets of new subscription topics are initialized on assignment");
         }
         hasStarted = true;
+    }
+
+    /** Returns the true offsets where Kafka has set back those of partitions that the caller is about to read. */
+    Map<TopicPartition, OffsetAndMetadata> rewound(Map<TopicPartition, OffsetAndMetadata> committed) {
+        // While the group has members, only they can reset an offset, and do so only for a subscription's new topic.
+        return new RewoundOffsets(config)
+                .findForReader(
+                        admin,
+                        committed,
+                        each -> RouterTopology.subscriptionOf(each.topic(), topics)
+                                .isPresent());
     }
 
     /**

@@ -235,7 +235,13 @@ public record GroupOffsetInitializer(
             boolean isNew = INITIALIZING.equals(state) || (state == null && !hasOffsets);
             (isNew ? newTopics : initialized).add(topic);
         }
-        verify(partitionOffsets(initialized, committed));
+        List<PartitionOffsets> found = partitionOffsets(initialized, committed);
+        if (!found.stream().allMatch(this::isInRange)) {
+            // The router continues at its true offsets, so it does not matter if earlier records are deleted.
+            committed.putAll(new OffsetCheckpoint(config, group).rewound(admin, committed));
+            found = partitionOffsets(initialized, committed);
+        }
+        verify(found);
         List<TopicPartition> incomplete = initialize(newTopics, committed, first);
         writeState(
                 initialized.stream().filter(topic -> !states.containsKey(topic)).toList(), INITIALIZED);

@@ -75,6 +75,7 @@ public record OffsetCheckpoint(TailraceConfig config, String group) {
             if (saved.containsKey(journal.partition()) && saved.keySet().containsAll(committed.keySet())) {
                 // The journal lacks the commits of release 0.1.0.
                 saved.putAll(committed);
+                saved.putAll(rewound(admin, committed));
                 String offsets = format(admin, saved);
                 if (!offsets.equals(stored.get(OFFSETS_KEY))) {
                     new OperationsTopic(config).write(keyPrefix(), Map.of(OFFSETS_KEY, offsets));
@@ -95,6 +96,7 @@ public record OffsetCheckpoint(TailraceConfig config, String group) {
         }
         position.ifPresent(offset -> {
             offsets.putAll(stableOffsets(offsets.keySet()));
+            offsets.putAll(rewound(admin, offsets));
             offsets.put(journal.partition(), offset);
             offsets.putAll(journal.outputEnds(admin));
         });
@@ -102,6 +104,16 @@ public record OffsetCheckpoint(TailraceConfig config, String group) {
                 new HashMap<>(Map.of(OFFSETS_KEY, format(admin, offsets), ACTIVE_KEY, Boolean.toString(active)));
         changed.entrySet().removeAll(stored.entrySet());
         new OperationsTopic(config).write(keyPrefix(), changed);
+    }
+
+    /** Returns the true offsets where Kafka has set back those of the router. An executor may read records again. */
+    Map<TopicPartition, OffsetAndMetadata> rewound(Admin admin, Map<TopicPartition, OffsetAndMetadata> committed) {
+        return isRouter() ? new RewoundOffsets(config).find(admin, committed) : Map.of();
+    }
+
+    /** Returns the saved offsets of the topics that still exist. */
+    Map<TopicPartition, OffsetAndMetadata> saved(Admin admin) {
+        return parse(admin, readStored().get(OFFSETS_KEY));
     }
 
     /**
@@ -144,9 +156,15 @@ public record OffsetCheckpoint(TailraceConfig config, String group) {
         }
     }
 
-    /** Restores the checkpoint if the group has no offsets at all. Leaves out topics that were deleted since. */
+    /**
+     * Restores the checkpoint if the group has no offsets at all. Leaves out topics that were deleted since. Also
+     * corrects {@link RewoundOffsets} if the group has no members, which would do that themselves.
+     */
     public void restore(Admin admin) {
         if (!AdminCalls.committedOffsets(admin, group).isEmpty()) {
+            if (isRouter() && AdminCalls.isKnownToBeIdle(admin, group)) {
+                new RewoundOffsets(config).correctIdleGroup(admin);
+            }
             return;
         }
         Map<String, String> stored = readStored();

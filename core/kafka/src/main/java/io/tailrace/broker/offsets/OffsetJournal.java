@@ -21,6 +21,7 @@ import org.apache.kafka.clients.admin.DescribeTopicsOptions;
 import org.apache.kafka.clients.admin.ListOffsetsOptions;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.admin.TopicDescription;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.Producer;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -38,6 +39,9 @@ import org.slf4j.LoggerFactory;
 public final class OffsetJournal {
 
     private static final Logger LOG = LoggerFactory.getLogger(OffsetJournal.class);
+
+    /** Holds the last commit of each busy input. Each further part of the journal that is searched is longer. */
+    private static final long FIRST_SEARCH_OFFSETS = 1_000;
 
     private final TailraceConfig config;
     private final TopicPartition journalPartition;
@@ -173,16 +177,52 @@ public final class OffsetJournal {
                 return false; // A router may have run without the journal, as release 0.1.0 does.
             }
             Map<TopicPartition, Long> journaled = new HashMap<>();
-            scan.read(Map.of(journalPartition, from.offset()), end, OperationsTopic.READ_TIMEOUT, record -> {
-                String[] input = Bytes.of(record.key()).utf8().split(" ", -1);
-                journaled.put(
-                        new TopicPartition(input[0], Integer.parseInt(input[1])),
-                        Long.parseLong(Bytes.of(record.value()).utf8()));
-            });
+            scan.read(
+                    Map.of(journalPartition, from.offset()),
+                    end,
+                    OperationsTopic.READ_TIMEOUT,
+                    record -> putEntry(record, journaled));
             // A checkpoint that was updated at a start can be ahead of the journal.
             journaled.forEach((input, offset) -> offsets.computeIfPresent(
                     input, (any, saved) -> offset > saved.offset() ? new OffsetAndMetadata(offset) : saved));
             return true;
         }
+    }
+
+    /**
+     * Returns the last committed offset of each input that has an entry at or after a position. Searches backwards,
+     * because a busy journal is long.
+     *
+     * @param before the search waits for the transactions that are open before this offset
+     */
+    Map<TopicPartition, Long> lastEntries(Set<TopicPartition> inputs, long position, long before) {
+        Map<TopicPartition, Long> last = new HashMap<>();
+        long end = before;
+        if (inputs.isEmpty() || end <= position) {
+            return last;
+        }
+        try (TopicScanner scan = TopicScanner.forLookups(config.kafka())) {
+            for (long length = FIRST_SEARCH_OFFSETS; end > position && last.size() < inputs.size(); length *= 4) {
+                long from = Math.max(position, end - length);
+                Map<TopicPartition, Long> found = new HashMap<>();
+                // Later entries, which a read may add, are committed too.
+                scan.read(
+                        Map.of(journalPartition, from),
+                        Map.of(journalPartition, end),
+                        OperationsTopic.READ_TIMEOUT,
+                        record -> putEntry(record, found));
+                found.keySet().retainAll(inputs);
+                found.forEach(last::putIfAbsent);
+                end = from;
+            }
+        }
+        return last;
+    }
+
+    private static void putEntry(ConsumerRecord<byte[], byte[]> record, Map<TopicPartition, Long> offsets) {
+        String[] input = Bytes.of(record.key()).utf8().split(" ", -1);
+        offsets.put(
+                new TopicPartition(input[0], Integer.parseInt(input[1])),
+                Long.parseLong(Bytes.of(record.value()).utf8()));
     }
 }
