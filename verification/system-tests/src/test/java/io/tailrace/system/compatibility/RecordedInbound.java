@@ -38,7 +38,7 @@ final class RecordedInbound {
 
     private static final String SWITCH = "accepted";
 
-    /** Two events with one id, which only their digests tell apart. */
+    /** Two events with one id, but different content. */
     private static final List<SentRecord> SHARING_AN_ID =
             List.of(SentRecord.withSharedId(1), SentRecord.withSharedId(2));
 
@@ -119,9 +119,12 @@ final class RecordedInbound {
         assertThat(receivedRows()).as("rows after the repeats").containsExactlyElementsOf(stored);
 
         if (hasDigests) {
-            send(List.of(SHARING_AN_ID.get(1)));
-            awaitAllReceived();
-            assertThat(receivedRows()).as("rows after a shared id's repeat").containsExactlyElementsOf(stored);
+            // The receiver remembers that this id identifies nothing, so even an equal record is no repeat.
+            SentRecord last = SHARING_AN_ID.get(1);
+            send(List.of(last));
+            await("a third event with the shared id")
+                    .atMost(TIMEOUT)
+                    .untilAsserted(() -> assertThat(app.effectsOf(last.key())).containsExactly(1, 2, 2));
         } else {
             // The inbox can outlast the outbox, and knows an event by its id alone.
             pipeline.stack()
