@@ -185,7 +185,7 @@ final class ArchivedInstallation implements AutoCloseable {
 
     /** The broker removes a deleted topic's directories only later, and each has 20 MiB of empty indexes. */
     private static boolean isWorthKeeping(Path path) {
-        return Files.isRegularFile(path) && !path.getParent().toString().endsWith("-delete");
+        return Files.isRegularFile(path) && !String.valueOf(path.getParent()).endsWith("-delete");
     }
 
     private static void unpack(InputStream file, Path directory) throws IOException {
