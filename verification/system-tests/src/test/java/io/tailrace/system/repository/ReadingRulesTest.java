@@ -66,6 +66,7 @@ class ReadingRulesTest {
                         // These save, restore or wait for the committed offsets themselves.
                         "broker.offsets.GroupOffsetInitializer",
                         "broker.offsets.OffsetCheckpoint",
+                        "broker.offsets.RewoundOffsets",
                         "router.streams.RouterGroupMembership",
                         "operations.inbound.GroupTakeover",
                         // Asks only to learn whether ACLs hide the group.
