@@ -51,6 +51,7 @@ final class GatedConsumer extends StreamsConsumer {
     private final BooleanSupplier isGatePaused;
     private final Runnable beforeJoining;
     private final SubscriptionIntake subscriptions;
+    private final OffsetLookups lookups;
     private final OffsetCorrector corrector;
     private final CommitPacer commits;
     private final Throttling throttling;
@@ -86,7 +87,8 @@ final class GatedConsumer extends StreamsConsumer {
         this.isStopping = isStopping;
         this.beforeJoining = beforeJoining;
         this.subscriptions = new SubscriptionIntake(this, offsetInitializer);
-        this.corrector = new OffsetCorrector(this, offsetInitializer);
+        this.lookups = new OffsetLookups(offsetInitializer::rewound);
+        this.corrector = new OffsetCorrector(this, lookups);
         this.commits = commits;
         this.departure = new GroupDeparture(isStopping, this::leaveGroup);
     }
@@ -155,7 +157,8 @@ final class GatedConsumer extends StreamsConsumer {
     private void forget(Collection<TopicPartition> unassigned) {
         hasRebalanced = true;
         subscriptions.onRemoved(unassigned);
-        corrector.onRemoved(unassigned);
+        // Another thread may commit for these partitions now.
+        lookups.cancel(unassigned);
         pausedByStreams.removeAll(unassigned);
     }
 
@@ -173,6 +176,7 @@ final class GatedConsumer extends StreamsConsumer {
 
     @Override
     public ConsumerRecords<byte[], byte[]> poll(Duration timeout) {
+        lookups.onPoll();
         throttling.report(Traffic.READS, throttleMillis.getAsDouble());
         boolean gatePaused =
                 isGatePaused.getAsBoolean() || OutputLimit.ofThread().awaitsRebalance();
@@ -239,6 +243,7 @@ final class GatedConsumer extends StreamsConsumer {
     public Map<TopicPartition, OffsetAndMetadata> committed(Set<TopicPartition> partitions) {
         Set<TopicPartition> waiting = new HashSet<>(paused());
         waiting.removeAll(subscriptions.held());
+        subscriptions.onTaskStart(partitions);
         return corrector.correct(super.committed(partitions), waiting);
     }
 

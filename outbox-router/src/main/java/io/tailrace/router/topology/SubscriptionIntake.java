@@ -86,6 +86,15 @@ final class SubscriptionIntake {
         }
     }
 
+    /** Kafka Streams may seek a starting task's held partitions to unchecked offsets, so their release seeks again. */
+    void onTaskStart(Set<TopicPartition> partitions) {
+        for (Input input : inputs.values()) {
+            input.partitions.stream()
+                    .filter(each -> partitions.contains(each) && held.contains(each))
+                    .forEach(input.withoutPosition::add);
+        }
+    }
+
     /** Call this after Kafka Streams has committed. */
     void onRemoved(Collection<TopicPartition> partitions) {
         held.removeAll(partitions);

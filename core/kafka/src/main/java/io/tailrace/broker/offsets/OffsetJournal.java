@@ -16,6 +16,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.DescribeTopicsOptions;
 import org.apache.kafka.clients.admin.ListOffsetsOptions;
@@ -42,6 +44,9 @@ public final class OffsetJournal {
 
     /** Holds the last commit of each busy input. Each further part of the journal that is searched is longer. */
     private static final long FIRST_SEARCH_OFFSETS = 1_000;
+
+    /** A record's key and value: topic, partition and offset. */
+    private static final Pattern ENTRY = Pattern.compile("([^ =]+) (\\d{1,9})=(\\d{1,18})");
 
     private final TailraceConfig config;
     private final TopicPartition journalPartition;
@@ -219,10 +224,17 @@ public final class OffsetJournal {
         return last;
     }
 
+    /** Skips what no router has written, such as a tombstone, because that record would otherwise prevent each start. */
     private static void putEntry(ConsumerRecord<byte[], byte[]> record, Map<TopicPartition, Long> offsets) {
-        String[] input = Bytes.of(record.key()).utf8().split(" ", -1);
-        offsets.put(
-                new TopicPartition(input[0], Integer.parseInt(input[1])),
-                Long.parseLong(Bytes.of(record.value()).utf8()));
+        if (record.key() == null || record.value() == null) {
+            return;
+        }
+        Matcher entry = ENTRY.matcher(
+                Bytes.of(record.key()).utf8() + "=" + Bytes.of(record.value()).utf8());
+        if (entry.matches()) {
+            offsets.put(
+                    new TopicPartition(entry.group(1), Integer.parseInt(entry.group(2))),
+                    Long.parseLong(entry.group(3)));
+        }
     }
 }

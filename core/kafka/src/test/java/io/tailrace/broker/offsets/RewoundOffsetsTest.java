@@ -9,6 +9,7 @@ import io.tailrace.broker.client.ClientSettings;
 import io.tailrace.broker.client.KafkaClients;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.record.Bytes;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import java.time.Duration;
@@ -70,6 +71,22 @@ class RewoundOffsetsTest {
         write(input, 3, 1, false);
 
         assertThat(find(OF_STREAMS)).isEmpty();
+    }
+
+    @Test
+    void ignoresRecordsThatNoRouterHasWritten() {
+        write(input, 3, 1, true);
+        String topic = journal.partition().topic();
+        byte[] key = Bytes.utf8(input.topic() + " 0").array();
+        byte[] text = Bytes.utf8("hello").array();
+        try (var producer = KafkaClients.producer(ClientSettings.producer(config.kafka()))) {
+            AdminCalls.await(producer.send(
+                    new ProducerRecord<>(topic, Bytes.utf8("removed 0").array(), null)));
+            AdminCalls.await(producer.send(new ProducerRecord<>(topic, text, text)));
+            AdminCalls.await(producer.send(new ProducerRecord<>(topic, key, text)));
+        }
+
+        assertThat(find(OF_STREAMS)).isEqualTo(Map.of(input, new OffsetAndMetadata(3, OF_STREAMS.metadata())));
     }
 
     @Test

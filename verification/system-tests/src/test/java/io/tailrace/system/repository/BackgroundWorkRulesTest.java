@@ -50,7 +50,7 @@ class BackgroundWorkRulesTest {
             entry("broker.client.LoginRetryingProducer", "closing a producer may need the caller's lock"),
             entry("broker.client.SharedKafka", "a replaced client finishes its calls"),
             entry("broker.offsets.CheckpointWriter", "limits the time of the last save"),
-            entry("router.topology.OffsetCorrector", "a slow lookup must not hold up the stream thread"),
+            entry("router.topology.OffsetLookups", "a slow lookup must not hold up the stream thread"),
             entry("broker.topic.TopicCreator", "the admin client's thread must not block on its own calls"),
             entry("connect.CaptureTask", "Connect polls only after the task's start has returned"),
             entry("engine.StandbyCheck", "the lease may become free while a check blocks"),
