@@ -126,10 +126,11 @@ public final class ProveVerbs extends Verb.Group {
                         + "with a poison row. Then repairs the causes and replays all dead letters. Uses a read_committed consumer "
                         + "and its own PostgreSQL (fsync on), Kafka, engine and two router JVMs.",
                 "A router gets SIGKILL in an open transaction; after committing a failure, restarting only when the retry"
-                        + " is due; during a retry delay, with failover and failback; during startup; and at random moments.",
+                        + " is due; during a retry delay, with failover and failback; during startup; and at random moments."
+                        + " After some kills, the router's offsets are set back, as if Kafka had forgotten commits.",
                 "\"kills by point\" counts the kills at each step, and \"attempts burned by outage\" the attempts beyond the planned failures.",
                 "Exits with 0 only if no row is missing, duplicated, out of order within its key or charged an attempt "
-                        + "for an outage, and the hot key blocked no other key. Dead letters, replays, late rows and every kill "
+                        + "for an outage, and the hot key blocked no other key. Dead letters, replays, late rows, rewinds and every kill "
                         + "point must also have occurred. Use at least 5 kills; extra kills cover missed points."
             },
             footer = {

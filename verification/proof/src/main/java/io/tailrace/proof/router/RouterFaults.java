@@ -23,8 +23,8 @@ import java.util.Set;
  * Kills one of two routers at a chosen point while rows wait for a retry.
  *
  * <p>Before each kill it writes events that have no route yet, followed by more rows of their keys. It then deploys the
- * route, so that the retry succeeds on whichever router owns the key. A kill point counts only if it was observed. Not
- * thread-safe.
+ * route, so that the retry succeeds on whichever router owns the key. A kill point counts only if it was observed. After
+ * some kills, Kafka forgets the killed router's latest commits. Not thread-safe.
  */
 final class RouterFaults {
 
@@ -50,6 +50,7 @@ final class RouterFaults {
     private static final Duration LONG_RETRY_DELAY = ChildSettings.SESSION_TIMEOUT.multipliedBy(4);
 
     private static final int MAX_DELAY_DOUBLINGS = 2;
+    private static final int KILLS_BETWEEN_REWINDS = 2;
 
     private final Testbed testbed;
     private final RouterPair routers;
@@ -60,7 +61,9 @@ final class RouterFaults {
     private final Clock clock;
     private final Random random;
     private final KillPointDeck<Point> deck;
+    private final GroupRewinder rewinder;
     private final Set<String> excused = new HashSet<>();
+    private int killsUntilRewind;
 
     /** A slow machine needs longer for the rebalances, so each missed {@link Point#MID_DELAY} doubles the delay. */
     private int delayDoublings;
@@ -82,12 +85,14 @@ final class RouterFaults {
         this.clock = clock;
         this.random = new Random(settings.seed());
         this.deck = KillPointDeck.of(EnumSet.allOf(Point.class), random);
+        this.rewinder = new GroupRewinder(testbed);
     }
 
     /** Kills one router and waits until both run again. Returns the point that was actually hit. */
     Point inject() throws SQLException {
         int victim = chooseVictim();
         Point wanted = deck.draw();
+        rewinder.mark(admin.ownedPartitions(routers.name(victim)));
         Point hit = inject(wanted, victim);
         routers.requireRunning();
         if (hit != wanted && !settings.isControl()) {
@@ -104,6 +109,11 @@ final class RouterFaults {
         return Set.copyOf(excused);
     }
 
+    /** Counts the kills after which Kafka forgot commits. */
+    long rewinds() {
+        return rewinder.rewinds();
+    }
+
     private Point inject(Point point, int victim) throws SQLException {
         return switch (point) {
             case OPEN_TRANSACTION -> killInTransaction(victim);
@@ -117,7 +127,7 @@ final class RouterFaults {
     private Point killAtRandom(int victim) throws SQLException {
         List<String> failing = writeFailing();
         Wait.millis(random.nextInt(MAX_PAUSE_MS));
-        routers.kill(victim);
+        killAndRewind(victim);
         deploy(failing);
         routers.start(victim);
         return Point.RANDOM;
@@ -127,7 +137,7 @@ final class RouterFaults {
     private Point killInTransaction(int victim) throws SQLException {
         List<String> failing = writeFailing();
         boolean isOpen = pauseInTransaction(victim);
-        routers.kill(victim);
+        killAndRewind(victim);
         deploy(failing);
         routers.start(victim);
         return isOpen ? Point.OPEN_TRANSACTION : Point.RANDOM;
@@ -159,7 +169,7 @@ final class RouterFaults {
     private Point killPastDelay(int victim) throws SQLException {
         List<String> failing = writeFailing();
         List<RouterOutputRecord> failures = awaitFailed(failing);
-        routers.kill(victim);
+        killAndRewind(victim);
         deploy(failing);
         long lastRetryMillis =
                 failures.stream().mapToLong(RouterOutputRecord::notBefore).max().orElseThrow();
@@ -173,7 +183,7 @@ final class RouterFaults {
         routers.deploy(routers.routes().withDelay(LONG_RETRY_DELAY.multipliedBy(1L << delayDoublings)));
         List<String> failing = writeFailing();
         List<RouterOutputRecord> failures = awaitFailed(failing);
-        routers.kill(victim);
+        killAndRewind(victim);
         ProofProcess next = routers.prepare(victim);
         admin.awaitOwned(routers.name(other), routers.name(victim));
         routers.start(victim, next);
@@ -200,6 +210,16 @@ final class RouterFaults {
         boolean hasStarted = routers.kill(victim);
         routers.start(victim);
         return hasStarted ? Point.RANDOM : Point.STARTING;
+    }
+
+    /** A control run does not rewind, because its duplicates must come from the kills. */
+    private void killAndRewind(int victim) {
+        routers.kill(victim);
+        if (killsUntilRewind > 0) {
+            killsUntilRewind--;
+        } else if (!settings.isControl() && rewinder.rewind()) {
+            killsUntilRewind = KILLS_BETWEEN_REWINDS;
+        }
     }
 
     /**
@@ -236,6 +256,6 @@ final class RouterFaults {
     /** Chooses a router that owns partitions, because only such a router has waiting rows. */
     private int chooseVictim() {
         int first = random.nextInt(2);
-        return admin.countOwnedPartitions(routers.name(first)) > 0 ? first : 1 - first;
+        return admin.ownedPartitions(routers.name(first)).isEmpty() ? 1 - first : first;
     }
 }

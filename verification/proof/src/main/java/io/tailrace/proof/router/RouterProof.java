@@ -49,7 +49,7 @@ public final class RouterProof {
     private static final long BROKER_PAUSE_MS =
             RouterChildSettings.RETRY_BUDGET.plus(ChildSettings.SESSION_TIMEOUT).toMillis() / 2;
 
-    /** Kills beyond the requested number, for points that a busy machine missed. */
+    /** Kills beyond the requested number, for faults that a busy machine missed. */
     private static final int MAX_EXTRA_KILLS = 5;
 
     private static final List<String> DELETED_TOPICS = List.of(RouterChildSettings.topic(RouterChildSettings.DELETED));
@@ -118,6 +118,10 @@ public final class RouterProof {
                 reader.finish();
                 testbed.log("Checking the results");
                 ProofResult result = checkResults(faults.excused(), latency).toResult(settings.seed(), kills);
+                if (!settings.isControl()) {
+                    result.expectNonZero(
+                            "rewinds", faults.rewinds(), "Kafka forgot no commit, so rewound offsets are untested.");
+                }
                 result.addVerification(testbed.verify(routers.routesConfig()), deleted);
                 return result;
             }
@@ -146,7 +150,7 @@ public final class RouterProof {
     private void killUnderLoad(RouterFaults faults) throws SQLException {
         try (WriterPool writers = new WriterPool(testbed.sql, settings.seed())) {
             RouterWorkload.start(writers);
-            for (int i = 1; i <= settings.kills() + (hasMissedAPoint() ? MAX_EXTRA_KILLS : 0); i++) {
+            for (int i = 1; i <= settings.kills() + (hasMissedAFault(faults) ? MAX_EXTRA_KILLS : 0); i++) {
                 writers.allow(RouterWorkload.ROWS_PER_KILL);
                 RouterFaults.Point point = faults.inject();
                 kills.add(point);
@@ -168,9 +172,11 @@ public final class RouterProof {
         }
     }
 
-    private boolean hasMissedAPoint() {
+    private boolean hasMissedAFault(RouterFaults faults) {
         Map<String, Long> hits = kills.byKey();
-        return !settings.isControl() && settings.kills() >= hits.size() && hits.containsValue(0L);
+        return !settings.isControl()
+                && settings.kills() >= hits.size()
+                && (hits.containsValue(0L) || faults.rewinds() == 0);
     }
 
     /** The last replay, after the causes are fixed. Only rows with an invalid name become dead letters again. */

@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -78,16 +79,15 @@ final class RouterProofAdmin {
         testbed.createTopics(List.of(catalog.destination(RouterChildSettings.topic(RouterChildSettings.DELETED))));
     }
 
-    /** Counts the partitions assigned to a router instance. */
-    int countOwnedPartitions(String instance) {
+    Set<TopicPartition> ownedPartitions(String instance) {
         String group = config.namespace().routerApplicationId();
         return testbed.members(group).stream()
                 .filter(member -> member.groupInstanceId()
                         .map(id -> id.replace(RouterGroup.INSTANCE_SUFFIX, ""))
                         .filter(id -> id.startsWith(group + "." + instance + "-"))
                         .isPresent())
-                .mapToInt(member -> member.assignment().topicPartitions().size())
-                .sum();
+                .flatMap(member -> member.assignment().topicPartitions().stream())
+                .collect(Collectors.toSet());
     }
 
     /** Waits until one instance owns partitions and the second, unless its name is empty, owns none. */
@@ -95,8 +95,9 @@ final class RouterProofAdmin {
         boolean moved = Wait.until(
                 testbed.timeout,
                 20,
-                () -> countOwnedPartitions(instance) > 0
-                        && (formerOwner.isEmpty() || countOwnedPartitions(formerOwner) == 0));
+                () -> !ownedPartitions(instance).isEmpty()
+                        && (formerOwner.isEmpty()
+                                || ownedPartitions(formerOwner).isEmpty()));
         testbed.requireInTime(moved, "no partitions were reassigned to router " + instance);
     }
 
