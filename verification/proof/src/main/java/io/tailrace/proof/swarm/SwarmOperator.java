@@ -62,9 +62,10 @@ final class SwarmOperator implements AutoCloseable {
     /** People mostly deal with the rows that are stuck. */
     private static final int CANDIDATES = 4;
 
+    /** After a rename, an event has a delivery under each name. */
     private static final String LOCK = """
             SELECT (SELECT 1 FROM tailrace.internal_command WHERE id = '%1$s' FOR KEY SHARE SKIP LOCKED),
-                (SELECT 1 FROM tailrace.delivery WHERE event_id = '%1$s' FOR KEY SHARE SKIP LOCKED)""";
+                ARRAY(SELECT 1 FROM tailrace.delivery WHERE event_id = '%1$s' FOR KEY SHARE SKIP LOCKED)""";
 
     private static final String OF_OTHER_TENANT = """
             SELECT FROM (SELECT id, tenant_id FROM tailrace.internal_command UNION ALL SELECT id, tenant_id FROM tailrace.outbox) r
