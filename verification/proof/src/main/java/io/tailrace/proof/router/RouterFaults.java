@@ -13,6 +13,7 @@ import java.sql.SQLException;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.EnumSet;
 import java.util.HashSet;
 import java.util.List;
@@ -49,7 +50,6 @@ final class RouterFaults {
     /** Long enough for two rebalances: one after a router's session expires, and one after it rejoins. */
     private static final Duration LONG_RETRY_DELAY = ChildSettings.SESSION_TIMEOUT.multipliedBy(4);
 
-    private static final int MAX_DELAY_DOUBLINGS = 2;
     private static final int KILLS_BETWEEN_REWINDS = 2;
 
     private final Testbed testbed;
@@ -65,8 +65,11 @@ final class RouterFaults {
     private final Set<String> excused = new HashSet<>();
     private int killsUntilRewind;
 
-    /** A slow machine needs longer for the rebalances, so each missed {@link Point#MID_DELAY} doubles the delay. */
-    private int delayDoublings;
+    /** The retry delay of the next {@link Point#MID_DELAY}. */
+    private Duration longDelay = LONG_RETRY_DELAY;
+
+    /** The failing rows of the last {@link Point#MID_DELAY}. */
+    private List<String> longDelayed = List.of();
 
     RouterFaults(
             Testbed testbed,
@@ -180,7 +183,11 @@ final class RouterFaults {
 
     private Point killMidDelay(int victim) throws SQLException {
         int other = 1 - victim;
-        routers.deploy(routers.routes().withDelay(LONG_RETRY_DELAY.multipliedBy(1L << delayDoublings)));
+        // Behind rows that still wait, the keys would fail far apart, and the first would be due before the kill.
+        testbed.requireInTime(
+                observer.await(ObservedState.FINISHED, longDelayed), "rows were not retried after their delay");
+        routers.deploy(routers.routes().withDelay(longDelay));
+        long startMillis = clock.millis();
         List<String> failing = writeFailing();
         List<RouterOutputRecord> failures = awaitFailed(failing);
         killAndRewind(victim);
@@ -192,12 +199,17 @@ final class RouterFaults {
         long firstRetryMillis =
                 failures.stream().mapToLong(RouterOutputRecord::notBefore).min().orElseThrow();
         boolean isInTime = clock.millis() < firstRetryMillis;
-        if (!isInTime && delayDoublings < MAX_DELAY_DOUBLINGS) {
-            delayDoublings++;
-        }
+        longDelay = chooseDelay(Duration.ofMillis(clock.millis() - startMillis));
+        longDelayed = failing;
         routers.deploy(routers.routes().withDelay(RouterChildSettings.RETRY_DELAY));
         deploy(failing);
         return isInTime ? Point.MID_DELAY : Point.RANDOM;
+    }
+
+    /** Follows the machine's speed, but ends before a wait for the delayed rows would time out. */
+    private Duration chooseDelay(Duration lastHandover) {
+        Duration wanted = Collections.max(List.of(LONG_RETRY_DELAY, lastHandover.multipliedBy(2)));
+        return Collections.min(List.of(wanted, testbed.timeout.multipliedBy(2).dividedBy(3)));
     }
 
     private Point killWhileStarting(int victim) throws SQLException {
