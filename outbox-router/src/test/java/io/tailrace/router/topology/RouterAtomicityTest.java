@@ -117,6 +117,7 @@ class RouterAtomicityTest {
                 OUTPUT_TOPICS.forEach(topic -> assertThat(driver.read(topic))
                         .as("%s after write %d", topic, nthWrite)
                         .isEmpty());
+                driver.abandon();
                 return true;
             }
         }

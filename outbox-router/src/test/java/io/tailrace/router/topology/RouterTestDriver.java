@@ -341,6 +341,11 @@ public final class RouterTestDriver implements AutoCloseable {
     @Override
     public void close() {
         driver.close();
+        abandon();
+    }
+
+    /** Removes the state without closing the topology, which would commit the work of a failed step. */
+    void abandon() {
         try {
             Utils.delete(stateDirectory.toFile());
         } catch (IOException e) {

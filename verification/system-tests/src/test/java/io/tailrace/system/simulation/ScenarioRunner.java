@@ -4,6 +4,7 @@ import io.tailrace.contract.config.ConfigReader;
 import io.tailrace.contract.name.Namespace;
 import io.tailrace.embedded.harness.ConfigTree;
 import io.tailrace.schema.Ownership;
+import io.tailrace.system.fixture.TestPipeline;
 import io.tailrace.testkit.Stack;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -99,5 +100,6 @@ final class ScenarioRunner implements AutoCloseable {
         for (Connection connection : connections) {
             connection.close();
         }
+        TestPipeline.deleteRecursively(directory);
     }
 }
