@@ -96,10 +96,8 @@ test('one replay takes a time window across channels', async ({page}) => {
   await photograph(page, 'replay-channels-preview');
   await button(page, 'Start replay').click();
 
-  await expect(state(page)).toHaveText(['came back', 'done']);
-  await expect(timeWindow).toHaveCount(2);
-  await expect(rows(page, 'dead letter')).toBeVisible();
-  await expect(button(page, 'Try these again'), 'for a row with an invalid name').toHaveCount(0);
+  await expect(state(page), 'the channel with the invalid row has nothing to replay').toHaveText(['done']);
+  await expect(timeWindow).toHaveCount(1);
   await photograph(page, 'replay-channels');
   expect(await effects(name)).toBe(6);
 });

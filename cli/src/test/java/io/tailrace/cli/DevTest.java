@@ -3,6 +3,8 @@ package io.tailrace.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpServer;
+import io.tailrace.broker.client.AdminCalls;
+import io.tailrace.broker.client.KafkaClients;
 import io.tailrace.cli.CliRunner.CliResult;
 import io.tailrace.cli.output.ExitCodes;
 import io.tailrace.contract.config.TailraceConfig;
@@ -21,9 +23,12 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewTopic;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -46,7 +51,10 @@ class DevTest {
             dev.awaitLine("Ctrl-C stops it.", START_TIMEOUT);
             insert("sales.order-placed", "{\"n\": 1}");
             insert("not a name", "{\"n\": 2}");
-            String deadLetterId = awaitDeadLetter();
+            assertInvalidRowIsNotReplayed(awaitDeadLetter("name-invalid"));
+            createTinyTopic("dev.events.tiny");
+            insert("tiny.order-placed", "{\"n\": 2}");
+            String deadLetterId = awaitDeadLetter("too-large");
             assertUnfixedReplayFailsAgain(deadLetterId);
             assertListOutput();
             assertThat(ConsoleVerbsTest.get(dev.awaitLine("Console     http", TIMEOUT), "")
@@ -61,7 +69,7 @@ class DevTest {
             dev.awaitLine("Ctrl-C stops it.", START_TIMEOUT);
             insert("sales.order-placed", "{\"n\": 3}");
             TopicReader.on(config().kafka().bootstrapServers()).awaitCount(2, TIMEOUT, "dev.events.sales");
-            assertThat(awaitDeadLetter()).isNotEmpty();
+            assertThat(awaitDeadLetter("name-invalid")).isNotEmpty();
             dev.terminate();
             dev.awaitExit(STOP_TIMEOUT);
         }
@@ -136,6 +144,19 @@ class DevTest {
         }
     }
 
+    private void assertInvalidRowIsNotReplayed(String deadLetterId) {
+        CliResult replay = runVerb("dlq", "replay", deadLetterId);
+        assertThat(replay.exitCode()).isEqualTo(ExitCodes.FAILED);
+        assertThat(replay.out()).contains("malformed", "insert a corrected row");
+    }
+
+    private void createTinyTopic(String name) {
+        try (Admin admin = KafkaClients.admin(config().kafka())) {
+            NewTopic topic = new NewTopic(name, 1, (short) 1).configs(Map.of("max.message.bytes", "200"));
+            AdminCalls.await(admin.createTopics(List.of(topic)).all());
+        }
+    }
+
     private void assertUnfixedReplayFailsAgain(String deadLetterId) {
         CliResult dry = runVerb("dlq", "replay", "--id", " " + deadLetterId + " ,", "--dry-run");
         assertThat(dry.exitCode()).isZero();
@@ -165,14 +186,14 @@ class DevTest {
         assertThat(status.out()).contains("\"active\" : true", "\"name-invalid\" : 1");
     }
 
-    private String awaitDeadLetter() {
+    private String awaitDeadLetter(String reason) {
         Pattern id = Pattern.compile("\"id\" : \"([^\"]+)\"");
         return Awaitility.await()
                 .atMost(TIMEOUT)
                 .until(
                         () -> {
-                            Matcher found = id.matcher(
-                                    runVerb("dlq", "list", "-o", "json").out());
+                            Matcher found = id.matcher(runVerb("dlq", "list", "--reason", reason, "-o", "json")
+                                    .out());
                             return found.find() ? found.group(1) : "";
                         },
                         found -> !found.isEmpty());

@@ -50,7 +50,7 @@ public final class DlqVerbs extends Verb.Group {
             name = "replay",
             description = {
                 "Deliver dead letters again, in order within each key, with their attempts reset.",
-                "Fix the cause first. Safe to interrupt and repeat: no row is replayed twice. Malformed rows are refused."
+                "Fix the cause first. Safe to interrupt and repeat: no row is replayed twice. Invalid rows are refused."
             },
             footer = {
                 "  tailrace dlq replay 0190b7a0-0000-7000-8000-000000000001 --why 'address corrected'",

@@ -2,7 +2,6 @@ package io.tailrace.operations.replay;
 
 import io.tailrace.broker.read.RecordFetcher;
 import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.contract.record.Reason;
 import io.tailrace.operations.deadletter.DeadLetter;
 import io.tailrace.operations.deadletter.DeadLetterFilter;
 import io.tailrace.operations.deadletter.DeadLetterReader;
@@ -68,10 +67,7 @@ final class EventReplay implements AutoCloseable {
     }
 
     private LetterResult evaluate(DeadLetter letter) {
-        // An event with an invalid name or version is still sent, because scripts rely on that exit code.
-        boolean isUnreadable = letter.reason().equals(Reason.MALFORMED.text()) || letter.isControlRecord();
-        LetterResult row =
-                letter.isInvalidRow() && isUnreadable ? LetterResult.malformed(letter) : restorer.evaluate(letter);
+        LetterResult row = letter.isInvalidRow() ? LetterResult.malformed(letter) : restorer.evaluate(letter);
         // The count is unknown for a subscription, because its inbox is not read.
         boolean isUnknown = letter.isFromSubscription() && letter.orderingKey().isPresent();
         return row.checkOrdering(

@@ -106,8 +106,11 @@ class CommandDeadLettersTest {
         insertCommand(DEAD, "DEAD", null);
         stack.execute("UPDATE tailrace.internal_command SET command_name = 'Billing::InvoiceJob'");
         dlq.addAll(Topics.COMMANDS, List.of(DEAD), "name-invalid");
+        dlq.addAll(Topics.EVENTS, List.of(DEAD), "name-invalid");
 
         assertThat(outcomes(replay(REQUEST))).isEqualTo(Map.of(DEAD, Outcome.MALFORMED));
+        assertThat(outcomes(deadLetters.replay(Topics.EVENTS, DeadLetterFilter.ALL, REQUEST)))
+                .isEqualTo(Map.of(DEAD, Outcome.MALFORMED));
 
         stack.execute("UPDATE tailrace.internal_command SET command_name = 'billing.invoice'");
         assertThat(outcomes(replay(REQUEST))).isEqualTo(Map.of(DEAD, Outcome.REPLAYED));

@@ -6,7 +6,6 @@ import io.tailrace.contract.name.Topics;
 import io.tailrace.embedded.harness.Wait;
 import io.tailrace.executor.CommandExecutor;
 import io.tailrace.executor.handler.Handlers;
-import io.tailrace.operations.replay.Replay;
 import io.tailrace.proof.KillSettings;
 import io.tailrace.proof.ProofAbortedException;
 import io.tailrace.proof.ProofProcess;
@@ -179,16 +178,12 @@ public final class RouterProof {
                 && (hits.containsValue(0L) || faults.rewinds() == 0);
     }
 
-    /** The last replay, after the causes are fixed. Only rows with an invalid name become dead letters again. */
+    /** The last replay, after the causes are fixed. It refuses the rows with an invalid name. */
     private void replayAndWait(String channel) {
-        List<Replay.LetterResult> rows = replays.replayAll(channel);
-        List<String> valid = rows.stream()
-                .filter(row -> !row.letter().name().equals(RouterProofNames.INVALID))
+        List<String> replayed = replays.replayAll(channel).stream()
                 .map(row -> row.letter().rowId())
                 .toList();
-        if (observer.await(ObservedState.DELIVERED, valid)) {
-            Wait.until(testbed.timeout, 100, () -> replays.countDeadLetters(channel) >= rows.size() - valid.size());
-        } else {
+        if (!observer.await(ObservedState.DELIVERED, replayed)) {
             testbed.print("Some replayed rows were not delivered within %d s".formatted(testbed.timeout.toSeconds()));
         }
     }
