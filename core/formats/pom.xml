@@ -160,7 +160,8 @@
       </plugin>
       <!-- Applications have other versions of these libraries, so the jar holds a copy under other names, and the
            published pom leaves them out. Within this build, other modules still get them as dependencies.
-           List each in META-INF/relocated/README.txt, and in the root pom's relocated.libraries. -->
+           List each in the root pom's relocated.libraries and in META-INF/relocated/README.txt, and put its licence
+           text beside that file unless it is the Apache License. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-shade-plugin</artifactId>
