@@ -107,6 +107,16 @@
                   <arg value="tailrace-servers"/>
                   <arg file="${stage}/notices"/>
                 </java>
+                <java sourcefile="${project.basedir}/src/notices/AddLicences.java" fork="true" failonerror="true">
+                  <arg file="${project.basedir}/src/notices"/>
+                  <arg file="${stage}/notices/tailrace.txt"/>
+                  <arg file="${stage}/lib"/>
+                </java>
+                <java sourcefile="${project.basedir}/src/notices/AddLicences.java" fork="true" failonerror="true">
+                  <arg file="${project.basedir}/src/notices"/>
+                  <arg file="${stage}/notices/tailrace-servers.txt"/>
+                  <arg file="${stage}/servers"/>
+                </java>
               </target>
             </configuration>
           </execution>

@@ -176,6 +176,30 @@
             <groupId>org.cyclonedx</groupId>
             <artifactId>cyclonedx-maven-plugin</artifactId>
           </plugin>
+          <!-- Rewrites the file of the license-maven-plugin, so it must follow that plugin. -->
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-antrun-plugin</artifactId>
+            <version>3.1.0</version>
+            <executions>
+              <execution>
+                <id>licence-texts</id>
+                <phase>prepare-package</phase>
+                <goals>
+                  <goal>run</goal>
+                </goals>
+                <configuration>
+                  <target>
+                    <java sourcefile="${project.basedir}/../../deploy/packages/src/notices/AddLicences.java" fork="true" failonerror="true">
+                      <arg file="${project.basedir}/../../deploy/packages/src/notices"/>
+                      <arg file="${notices.directory}/${project.artifactId}.txt"/>
+                      <arg pathref="maven.runtime.classpath"/>
+                    </java>
+                  </target>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
         </plugins>
       </build>
     </profile>
