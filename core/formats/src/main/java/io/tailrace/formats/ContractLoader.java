@@ -128,12 +128,13 @@ final class ContractLoader {
         Map<String, String> files = Collections.unmodifiableMap(served);
         List<RowName> events =
                 contracts.stream().flatMap(name -> name.event().stream()).toList();
+        Format.ContractCompiler compiler = format.forDirectory(files, events);
         List<Contract> compiled = new ArrayList<>();
         for (FileName name : contracts) {
             String file = name.path();
             try {
                 if (format.equals(name.format()) && files.containsKey(file)) {
-                    compiled.add(compile(format, file, name.event().orElseThrow(), files, events));
+                    compiled.add(compile(format, file, name.event().orElseThrow(), files, compiler));
                 }
             } catch (InvalidContractException e) {
                 e.problems()
@@ -149,12 +150,12 @@ final class ContractLoader {
     }
 
     private static Contract compile(
-            Format format, String file, RowName event, Map<String, String> files, List<RowName> events)
+            Format format, String file, RowName event, Map<String, String> files, Format.ContractCompiler compiler)
             throws InvalidContractException {
         if (files.getOrDefault(file, "").isBlank()) {
             throw new InvalidContractException("the file is empty; write the event's schema into it");
         }
-        Compiled compiled = format.compile(file, files, event.unversioned(), events);
+        Compiled compiled = compiler.compile(file, event.unversioned());
         if (size(compiled.source(), new HashSet<>()) > Limits.SCHEMA_BYTES) {
             throw new InvalidContractException(FileText.tooLarge("the schema with the files that it refers to"));
         }

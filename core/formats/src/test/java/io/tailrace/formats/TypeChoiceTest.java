@@ -31,6 +31,25 @@ class TypeChoiceTest {
              {'type':'record','name':'shop.OrderPlacedEvent','fields':[{'name':'id','type':'int'}]}]""";
 
     @Test
+    void contractsShareTheFileThatTheyImport() throws Exception {
+        String importing = PROTO3 + "import 'events.proto';\n// tailrace:message ";
+
+        List<Contract> both = load(
+                        "events.proto", EVENTS,
+                        "sales.cancelled.v1.proto", importing + "OrderCancelledEvent\n",
+                        "sales.placed.v1.proto", importing + "OrderPlacedEvent\n")
+                .all();
+
+        assertThat(both)
+                .extracting(Contract::recordName)
+                .containsExactly("shop.OrderCancelledEvent", "shop.OrderPlacedEvent");
+        assertThat(both).extracting(each -> each.secretPaths().size()).containsExactly(1, 0);
+        assertThat(((LoadedContract) both.get(0)).compiled().source())
+                .isSameAs(((LoadedContract) both.get(1)).compiled().source());
+        assertThat(both.get(0).fingerprint()).isSameAs(both.get(1).fingerprint());
+    }
+
+    @Test
     void copiesOfOneFileMeanTheirOwnTypes() throws Exception {
         for (String ending : List.of("proto", "avsc")) {
             String text = ending.equals("proto") ? EVENTS : RECORDS;

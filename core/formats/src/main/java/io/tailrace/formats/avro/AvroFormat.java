@@ -41,7 +41,11 @@ public final class AvroFormat implements Format {
     }
 
     @Override
-    public Compiled compile(String root, Map<String, String> files, String event, List<RowName> events)
+    public ContractCompiler forDirectory(Map<String, String> files, List<RowName> events) {
+        return (root, event) -> compile(root, files, event, events);
+    }
+
+    private static Compiled compile(String root, Map<String, String> files, String event, List<RowName> events)
             throws InvalidContractException {
         AvroFiles parsed = new AvroFiles(root, files);
         boolean isContract = !event.isEmpty();

@@ -11,6 +11,7 @@ import io.tailrace.formats.schema.Times;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Base64;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
@@ -59,7 +60,7 @@ final class TextFormats {
             Map.entry("date", text -> Times.date(text) != null),
             Map.entry("time", text -> isDateTime("2000-01-01T" + text)),
             Map.entry("duration", matches(DURATION.replace("#", "\\d++"))),
-            Map.entry("email", ofValidator(new EmailFormat())),
+            Map.entry("email", mailbox(new EmailFormat(), HostNames::isAscii)),
             Map.entry("idn-email", idnEmail()),
             Map.entry("hostname", HostNames::isAscii),
             Map.entry("idn-hostname", HostNames::isInternational),
@@ -130,9 +131,21 @@ final class TextFormats {
         return second != null && (!isLeap || (second.getEpochSecond() + 1) % SECONDS_PER_DAY == 0);
     }
 
+    /** The validator has a fixed list of top-level domains, so it sees a listed domain in place of a well-formed one. */
+    private static Predicate<String> mailbox(Format format, Predicate<String> isDomain) {
+        Predicate<String> validator = ofValidator(format);
+        return text -> {
+            int domain = text.lastIndexOf('@') + 1;
+            return text.length() <= MAX_ADDRESS_LENGTH
+                    && validator.test(
+                            isDomain.test(text.substring(domain)) ? text.substring(0, domain) + "example.com" : text);
+        };
+    }
+
     /** RFC 6531 allows every character beyond ASCII before the domain. */
     private static Predicate<String> idnEmail() {
-        Predicate<String> email = ofValidator(new IdnEmailFormat());
+        Predicate<String> email =
+                mailbox(new IdnEmailFormat(), domain -> HostNames.isInternational(domain.toLowerCase(Locale.ROOT)));
         return text -> text.length() <= MAX_ADDRESS_LENGTH
                 && email.test(NON_ASCII_BEFORE_DOMAIN.matcher(text).replaceAll("a"));
     }

@@ -10,7 +10,6 @@ import java.util.Deque;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -21,25 +20,26 @@ import java.util.stream.Stream;
  *
  * @param file the one that declares the message, and so the one that is registered
  */
-record EventMessage(Descriptor type, ProtoFiles.Linked file, MessageTypes types, ProtoOptions options)
+record EventMessage(
+        Descriptor type, ProtoFiles.Linked file, MessageTypes types, ProtoOptions options, ProtoDirectory directory)
         implements TypeChoice.Candidate {
 
     private static final String FIX = "add the line \"// tailrace:message <name>\"";
 
     /** Compiles the message that a contract's file states, or else the one that {@link TypeChoice} finds. */
-    static Compiled find(String root, Map<String, String> texts, TypeChoice choice) throws InvalidContractException {
-        ProtoFiles files = new ProtoFiles(texts, true);
+    static Compiled find(String root, ProtoDirectory directory, TypeChoice choice) throws InvalidContractException {
+        ProtoFiles files = new ProtoFiles(directory, true);
         ProtoFiles.Linked linked = files.link(root);
-        MessageTypes types = new MessageTypes(linked.file());
+        MessageTypes types = directory.typesOf(linked.file());
         List<EventMessage> all = Stream.concat(Stream.of(linked), files.ownImports().stream())
                 .flatMap(file -> file.file().getMessageTypes().stream()
-                        .map(type -> new EventMessage(type, file, types, files.options())))
+                        .map(type -> new EventMessage(type, file, types, files.options(), directory)))
                 .toList();
         if (all.isEmpty()) {
             throw new InvalidContractException(root + ": has no message; declare one for the event's payload, or"
                     + " import its file by the path within the directory");
         }
-        List<String> stated = ProtoText.statedMessages(texts.getOrDefault(root, ""));
+        List<String> stated = ProtoText.statedMessages(directory.texts().getOrDefault(root, ""));
         if (!stated.isEmpty()) {
             return stated(root, stated, all).compile();
         }
@@ -134,8 +134,7 @@ record EventMessage(Descriptor type, ProtoFiles.Linked file, MessageTypes types,
 
     @Override
     public Compiled compile() throws InvalidContractException {
-        return new ProtoSchema(
-                file, new MessageTypes(file.file()), type, options.warnings(contents()), unusedMessages());
+        return new ProtoSchema(file, directory, type, options.warnings(contents()), unusedMessages());
     }
 
     private static EventMessage stated(String root, List<String> names, List<EventMessage> all)

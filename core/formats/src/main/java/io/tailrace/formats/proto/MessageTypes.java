@@ -21,9 +21,11 @@ final class MessageTypes {
     static final String TYPE_MEMBER = "@type";
 
     private final Map<String, Descriptor> byName = new HashMap<>();
-    private final Map<Descriptor, Shape> shapes = new HashMap<>();
+    private final Map<Descriptor, Shape> shapes;
 
-    MessageTypes(FileDescriptor root) throws InvalidContractException {
+    /** @param shapes shared by the files of a directory, and not changed once that is loaded */
+    MessageTypes(FileDescriptor root, Map<Descriptor, Shape> shapes) throws InvalidContractException {
+        this.shapes = shapes;
         add(root, new HashSet<>());
     }
 
@@ -81,7 +83,7 @@ final class MessageTypes {
                 throw new InvalidContractException("%s: %s: the keys of a map must be strings, integers or bools"
                         .formatted(file, type.getFullName()));
             }
-            shapes.put(type, Shape.of(type));
+            shapes.computeIfAbsent(type, Shape::of);
             add(type.getNestedTypes());
         }
     }

@@ -6,6 +6,7 @@ import com.google.protobuf.Descriptors.FileDescriptor;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.squareup.wire.schema.internal.parser.ProtoFileElement;
 import io.tailrace.contract.format.InvalidContractException;
+import io.tailrace.formats.proto.ProtoDirectory.Parsed;
 import io.tailrace.formats.schema.Compiled.Source;
 import io.tailrace.formats.schema.Limits;
 import java.nio.charset.StandardCharsets;
@@ -25,7 +26,7 @@ final class ProtoFiles {
     /** Some clients register a file's descriptor in base64, and some registries return it like that. */
     private static final Pattern BASE64 = Pattern.compile("[A-Za-z0-9+/]++={0,2}");
 
-    private final Map<String, String> texts;
+    private final ProtoDirectory directory;
     private final boolean isContract;
     private final Map<String, Linked> linked = new LinkedHashMap<>();
     private final ProtoOptions options = new ProtoOptions();
@@ -36,8 +37,8 @@ final class ProtoFiles {
     record Linked(FileDescriptor file, @Nullable Source source) {}
 
     /** @param isContract false for a registry's schema, whose harmless mistakes nobody here could mend */
-    ProtoFiles(Map<String, String> texts, boolean isContract) {
-        this.texts = texts;
+    ProtoFiles(ProtoDirectory directory, boolean isContract) {
+        this.directory = directory;
         this.isContract = isContract;
     }
 
@@ -51,7 +52,7 @@ final class ProtoFiles {
     }
 
     Linked link(String root) throws InvalidContractException {
-        String text = texts.get(root);
+        String text = directory.texts().get(root);
         if (text == null) {
             throw new InvalidContractException(root + ": does not exist");
         }
@@ -60,7 +61,9 @@ final class ProtoFiles {
 
     private Linked link(String name, String text) throws InvalidContractException {
         enter(name, text);
-        FileDescriptorProto parsed = parse(name, text);
+        Parsed read = directory.parsed(name, () -> parse(name, text));
+        options.addAll(read.options());
+        FileDescriptorProto parsed = read.file();
         FileDescriptorProto.Builder file = parsed.toBuilder()
                 .setName(name)
                 .clearDependency()
@@ -90,7 +93,10 @@ final class ProtoFiles {
             }
         }
         importing.remove(name);
-        return new Linked(build(file.build(), imports, missing), new Source(name, text, List.copyOf(references)));
+        return directory.linked(
+                name,
+                () -> new Linked(
+                        build(file.build(), imports, missing), new Source(name, text, List.copyOf(references))));
     }
 
     private void enter(String name, String text) throws InvalidContractException {
@@ -116,7 +122,7 @@ final class ProtoFiles {
             return file;
         }
         FileDescriptor wellKnown = BundledFiles.wellKnown(name);
-        String own = texts.get(name);
+        String own = directory.texts().get(name);
         String common = BundledFiles.common(name);
         if (wellKnown != null) {
             file = new Linked(wellKnown, null);
@@ -131,24 +137,26 @@ final class ProtoFiles {
         return file;
     }
 
-    private FileDescriptorProto parse(String name, String text) throws InvalidContractException {
+    private Parsed parse(String name, String text) throws InvalidContractException {
+        ProtoOptions found = new ProtoOptions();
         if (!isContract && BASE64.matcher(text).matches()) {
             try {
-                return FileDescriptorProto.parseFrom(Base64.getDecoder().decode(text));
+                return new Parsed(
+                        FileDescriptorProto.parseFrom(Base64.getDecoder().decode(text)), found);
             } catch (IllegalArgumentException | InvalidProtocolBufferException e) {
                 throw new InvalidContractException(name + ": is neither .proto text nor a file's descriptor");
             }
         }
         ProtoFileElement parsed = ProtoText.parse(name, text);
         if (isContract) {
-            options.add(parsed);
+            found.add(parsed);
         }
         FileMapper mapper = new FileMapper(parsed);
         FileDescriptorProto file = mapper.map();
         if (isContract && !mapper.mistakes().isEmpty()) {
             throw new InvalidContractException(mapper.mistakes());
         }
-        return file;
+        return new Parsed(file, found);
     }
 
     private static FileDescriptor build(FileDescriptorProto file, List<FileDescriptor> imports, List<String> missing)

@@ -30,22 +30,18 @@ public final class ProtoFormat implements Format {
 
     @Override
     public Compiled compile(String root, Map<String, String> files, String event) throws InvalidContractException {
-        return compile(root, files, event, List.of());
+        if (!event.isEmpty()) {
+            return forDirectory(files, List.of()).compile(root, event);
+        }
+        ProtoDirectory directory = new ProtoDirectory(files);
+        ProtoFiles.Linked linked = new ProtoFiles(directory, false).link(root);
+        List<Descriptor> messages = linked.file().getMessageTypes();
+        return new ProtoSchema(linked, directory, messages.isEmpty() ? null : messages.get(0), List.of(), Set.of());
     }
 
     @Override
-    public Compiled compile(String root, Map<String, String> files, String event, List<RowName> events)
-            throws InvalidContractException {
-        if (!event.isEmpty()) {
-            return EventMessage.find(root, files, new TypeChoice(root, event, events));
-        }
-        ProtoFiles.Linked linked = new ProtoFiles(files, false).link(root);
-        List<Descriptor> messages = linked.file().getMessageTypes();
-        return new ProtoSchema(
-                linked,
-                new MessageTypes(linked.file()),
-                messages.isEmpty() ? null : messages.get(0),
-                List.of(),
-                Set.of());
+    public ContractCompiler forDirectory(Map<String, String> files, List<RowName> events) {
+        ProtoDirectory directory = new ProtoDirectory(files);
+        return (root, event) -> EventMessage.find(root, directory, new TypeChoice(root, event, events));
     }
 }

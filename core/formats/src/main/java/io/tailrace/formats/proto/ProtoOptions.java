@@ -31,6 +31,10 @@ final class ProtoOptions {
         file.getTypes().forEach(type -> addType(prefix + type.getName(), type));
     }
 
+    void addAll(ProtoOptions others) {
+        uses.addAll(others.uses);
+    }
+
     /** @param types the full names of those that a payload can contain */
     List<String> warnings(Set<String> types) {
         UnappliedRules rules = new UnappliedRules();

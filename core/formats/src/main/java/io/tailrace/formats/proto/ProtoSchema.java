@@ -6,10 +6,10 @@ import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Descriptors.FileDescriptor;
 import io.tailrace.contract.format.Checked;
 import io.tailrace.contract.format.Decoded;
+import io.tailrace.contract.format.InvalidContractException;
 import io.tailrace.contract.format.Violation;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.formats.schema.Compiled;
-import io.tailrace.formats.schema.Fingerprints;
 import io.tailrace.formats.schema.Rounding;
 import io.tailrace.formats.schema.SecretFinder;
 import java.util.List;
@@ -35,18 +35,19 @@ final class ProtoSchema implements Compiled {
      */
     ProtoSchema(
             ProtoFiles.Linked linked,
-            MessageTypes types,
+            ProtoDirectory directory,
             @Nullable Descriptor message,
             List<String> warnings,
-            Set<String> unusedMessages) {
+            Set<String> unusedMessages)
+            throws InvalidContractException {
         this.file = linked.file();
         this.source = Objects.requireNonNull(linked.source());
-        this.types = types;
+        this.types = directory.typesOf(file);
         this.message = message;
         this.warnings = warnings;
         this.unusedMessages = unusedMessages;
         this.secretPaths = message == null ? List.of() : secretsOf(message, types);
-        this.fingerprint = Fingerprints.of(ProtoFingerprint.describe(file, types));
+        this.fingerprint = directory.fingerprintOf(file);
     }
 
     static List<String> secretsOf(Descriptor message, MessageTypes types) {

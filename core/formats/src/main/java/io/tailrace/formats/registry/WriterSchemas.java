@@ -174,7 +174,7 @@ final class WriterSchemas {
 
     private RegistryUnavailableException reusedId(SchemaId id) {
         return new RegistryUnavailableException("the registry at " + api.url() + " has given the id " + id
-                + " to another schema; restore the registry, or seek past the older records and give"
+                + " to another schema; restore the registry, or give up the older records with a seek past them, and give"
                 + " contracts.registry.url another name of its host, because ids are remembered by address");
     }
 

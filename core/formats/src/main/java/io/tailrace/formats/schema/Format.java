@@ -28,8 +28,12 @@ public interface Format {
     Compiled compile(String root, Map<String, String> files, String event) throws InvalidContractException;
 
     /** @param events those of all contracts in the directory, because a type may be named like another of them */
-    default Compiled compile(String root, Map<String, String> files, String event, List<RowName> events)
-            throws InvalidContractException {
-        return compile(root, files, event);
+    default ContractCompiler forDirectory(Map<String, String> files, List<RowName> events) {
+        return (root, event) -> compile(root, files, event);
+    }
+
+    /** Compiles the contracts of one directory, which may share what they import. Not thread-safe. */
+    interface ContractCompiler {
+        Compiled compile(String root, String event) throws InvalidContractException;
     }
 }

@@ -87,6 +87,11 @@ class JsonSchemaCheckTest {
             time => 08:30:06Z => 08:30:06
             duration => P1DT2H => P1H
             email => zoe@example.com => zoe@
+            email => ann@corp.local => ann@corp..local
+            email => user-7@Deleted.INVALID => user..7@deleted.invalid
+            email => ann@gmail.con => ann@-gmail.con
+            email => ann@[127.0.0.1] => ann@corp.test.
+            idn-email => zoë@Büro.internal => zoë@büro_1.internal
             hostname => xn--strae-oqa.example => xn--al-0ea.example
             idn-hostname => straße.example => straße..example
             ipv4 => 192.0.2.1 => 192.0.2.01

@@ -18,6 +18,7 @@ import io.tailrace.formats.schema.Limits;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -44,8 +45,8 @@ class ProtoFormatTest {
         try (InputStream text = Objects.requireNonNull(getClass().getResourceAsStream("/" + path))) {
             FileDescriptor parsed = Protos.descriptor(new String(text.readAllBytes(), StandardCharsets.UTF_8));
 
-            assertThat(ProtoFingerprint.describe(parsed, new MessageTypes(parsed)))
-                    .isEqualTo(ProtoFingerprint.describe(compiled, new MessageTypes(compiled)));
+            assertThat(ProtoFingerprint.describe(parsed, new MessageTypes(parsed, new HashMap<>())))
+                    .isEqualTo(ProtoFingerprint.describe(compiled, new MessageTypes(compiled, new HashMap<>())));
         }
     }
 

@@ -44,7 +44,9 @@ final class Protos {
     }
 
     static FileDescriptor descriptor(String text) throws InvalidContractException {
-        return new ProtoFiles(Map.of(ROOT, text), true).link(ROOT).file();
+        return new ProtoFiles(new ProtoDirectory(Map.of(ROOT, text)), true)
+                .link(ROOT)
+                .file();
     }
 
     static Checked check(Compiled schema, String json) {
