@@ -32,7 +32,10 @@ import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -409,17 +412,32 @@ class ExecutorOutageTest {
             // Simulate a first start that was killed before committing its offsets.
             shop.writeOperation("begun/" + group + "/" + commands, "beginning");
             CommandExecutor first = shop.executor(EffectHandlers.succeeding("ship"));
-            shop.awaitStatus(shop.sendDue("ship", "o-1"), "COMPLETED");
+            UUID handled = shop.sendDue("ship", "o-1");
+            shop.awaitStatus(handled, "COMPLETED");
             shop.awaitAllCommitted();
             first.close();
+            UUID unread = shop.sendDue("ship", "o-1");
+            TopicPartition partition = new TopicPartition(
+                    commands, stack.reader().read(commands).get(0).partition());
             try (Admin admin = stack.admin()) {
-                admin.deleteConsumerGroupOffsets(group, Set.of(new TopicPartition(commands, 0)))
+                admin.deleteConsumerGroupOffsets(group, Set.of(partition)).all().get();
+                String refusal = assertThatThrownBy(() -> shop.executor(EffectHandlers.succeeding("ship")))
+                        .isInstanceOf(StartRefused.class)
+                        .hasMessageContainingAll(group, partition.toString())
+                        .actual()
+                        .getMessage();
+
+                Matcher advised =
+                        Pattern.compile("--reset-offsets --to-offset (\\d+)").matcher(String.valueOf(refusal));
+                assertThat(advised.find()).isTrue();
+                admin.alterConsumerGroupOffsets(
+                                group, Map.of(partition, new OffsetAndMetadata(Long.parseLong(advised.group(1)))))
                         .all()
                         .get();
             }
-            assertThatThrownBy(() -> shop.executor(EffectHandlers.succeeding("ship")))
-                    .isInstanceOf(StartRefused.class)
-                    .hasMessageContainingAll(group, "commands-0", "--reset-offsets");
+            shop.executor(EffectHandlers.succeeding("ship"));
+            shop.awaitStatus(unread, "COMPLETED");
+            assertThat(List.of(shop.effects(handled), shop.effects(unread))).containsOnly(1L);
         }
     }
 }

@@ -11,8 +11,10 @@ import io.tailrace.contract.Plural;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.InboundConfig;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.operations.inbound.InboundSeek;
 import java.nio.file.Path;
 import java.sql.SQLException;
+import java.time.Clock;
 import java.util.List;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
@@ -138,12 +140,22 @@ final class MoveVerb extends Verb.WithOutput {
         }
     }
 
+    private static String seekNote(TailraceConfig source, String inbound) {
+        InboundSeek seek = new InboundSeek(source, inbound, Clock.systemUTC());
+        String copies = seek.receivedUntil()
+                .map(until -> " It has received the records from before " + until
+                        + ", so a seek asks before it reads copies of them that would take effect again.")
+                .orElse("");
+        return ("%s refuses its topics on the new cluster.%s Once their senders have moved, and any mirror has caught"
+                        + " up, run: %s")
+                .formatted(inbound, copies, seek.commandLine("--to", "earliest"));
+    }
+
     private static List<String> notes(TailraceConfig next) {
         return Stream.concat(
-                        InboundConfig.of(next).stream()
-                                .map(inbound -> ("%1$s refuses its topics on the new cluster. Once their senders have"
-                                                + " moved, run: tailrace subscriptions seek %1$s --to earliest")
-                                        .formatted(inbound.name())),
+                        next.eachSource().stream()
+                                .flatMap(source -> InboundConfig.of(source).stream()
+                                        .map(inbound -> seekNote(source, inbound.name()))),
                         Stream.of("revoke the parts' logins on the old cluster before you delete its topics, because"
                                 + " only those topics keep a forgotten part from starting there"))
                 .toList();

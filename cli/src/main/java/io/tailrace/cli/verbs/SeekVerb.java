@@ -38,7 +38,7 @@ import picocli.CommandLine.TypeConversionException;
             "",
             "The result counts offsets, which include transaction markers:",
             "  skipped   never received, including what Kafka has deleted",
-            "  repeated  read again; events that were handled take no effect",
+            "  repeated  read again; handled events take no effect, unless a note says so",
             "  unread    read for the first time, although the position had passed them"
         })
 @SuppressWarnings("NullAway.Init") // by picocli
@@ -131,6 +131,14 @@ final class SeekVerb extends Verb.OnOneSource {
             err().println("unknown: an earlier release did not store where reading began, so records that a seek has"
                     + " skipped count as repeated, and will take effect");
         }
+        moves.stream()
+                .flatMap(move -> move.copiesUntil().stream()
+                        .map(until -> ("unknown: %s has a new id, so only its records from before %s count as repeated."
+                                        + " A copy without an id takes effect again, also if a mirror gives it a later"
+                                        + " timestamp or has yet to write it")
+                                .formatted(move.topic(), until)))
+                .distinct()
+                .forEach(err()::println);
         if (to instanceof SeekTarget.Group && moves.stream().anyMatch(move -> move.repeated() > 0)) {
             err().println(
                             "overlap: the receiver has already read past the group, so both may have handled some records");

@@ -201,15 +201,17 @@ final class BatchWriter {
                     "The receiver compares records only with the outbox, and can take a new event for a repeat;"
                             + " run tailrace db migrate");
         }
-        stored.outcomes().stream()
-                .filter(decision -> decision.outcome() == InboundOutcome.SHARED)
-                .map(InboundRecords.Decision::topic)
-                .distinct()
-                .forEach(topic -> idDoubts.warnOnce(
-                        "Different records have the same id, and each is handled. Set inbound.{}.event-id to a"
-                                + " value that is unique for each event, or to position: topic={}",
-                        inboundOfTopic.getOrDefault(topic, "*"),
-                        topic));
+        warnOf(
+                stored,
+                InboundOutcome.SHARED,
+                "Different records have the same id, and each is handled. Set inbound.{}.event-id to position, which"
+                        + " drops no record, not even one that the sender writes twice: topic={}");
+        warnOf(
+                stored,
+                InboundOutcome.MERGED,
+                "A record was dropped, because a different record had the same event-id. Unless it was only a changed"
+                        + " copy, set inbound.{}.event-id to position and seek back, as tailrace status says. That also"
+                        + " runs the duplicates that the sender has written: topic={}");
         Set<String> names = new HashSet<>();
         for (ReceivedRow row : stored.rows()) {
             if (!row.isUnreadable() && names.add(row.name()) && !isSubscribed(row)) {
@@ -220,6 +222,14 @@ final class BatchWriter {
                         row.mark().inbound());
             }
         }
+    }
+
+    private void warnOf(Identities.Result stored, InboundOutcome outcome, String message) {
+        stored.outcomes().stream()
+                .filter(decision -> decision.outcome() == outcome)
+                .map(InboundRecords.Decision::topic)
+                .distinct()
+                .forEach(topic -> idDoubts.warnOnce(message, inboundOfTopic.getOrDefault(topic, "*"), topic));
     }
 
     private boolean isSubscribed(ReceivedRow row) {

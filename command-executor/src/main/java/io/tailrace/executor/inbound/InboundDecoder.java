@@ -177,7 +177,8 @@ public final class InboundDecoder {
                 && inbound.eventId().isEmpty()
                 && envelope.form() != Form.PLAIN
                 && envelope.form() != Form.DEBEZIUM) {
-            throw new UnreadableRecord("the CloudEvent has no id; set inbound.%s.event-id".formatted(inbound.name()));
+            throw new UnreadableRecord("the CloudEvent has no id; set inbound.%s.event-id to position and seek back"
+                    .formatted(inbound.name()));
         }
         Identity identity = inbound.eventId().isPresent() ? statedIdentity(fields) : declared;
         Received mark = markOf(record, envelope, identity, name, position);
@@ -216,7 +217,7 @@ public final class InboundDecoder {
         if (type.isPresent()) {
             return type.get();
         }
-        String advice = "; correct it, or give a default, as in {header:default}";
+        String advice = "; correct it and seek back";
         if (fields.record().value() == null && !nameTemplate.reads(HeaderName.CE_TYPE.key())) {
             String name = inbound.name() + ".tombstone";
             if (RowName.event(name).name().filter(this::isSubscribed).isPresent()) {
@@ -224,7 +225,7 @@ public final class InboundDecoder {
             }
             advice += ", or subscribe to " + name;
         }
-        throw unnamed("the record lacks a header for", advice);
+        throw unnamed("the record lacks " + nameTemplate.missingIn(fields) + " for", advice);
     }
 
     private boolean isSubscribed(RowName name) {

@@ -257,7 +257,8 @@ final class ReceiverSession implements AutoCloseable {
     /** The other partitions keep what they have fetched, so that many failing ones cannot starve them. */
     private void holdUnreadable(TopicPartition culprit, RuntimeException failure) {
         String reason = ("partition %d cannot be read at offset %d. %s. If its records are damaged, restore them on the"
-                        + " broker, or skip them: tailrace subscriptions seek %s --topic %s --to <time> --dry-run")
+                        + " broker. Or give them up with a seek, which moves all partitions of the topic:"
+                        + " tailrace subscriptions seek %s --topic %s --to <time> --dry-run")
                 .formatted(
                         culprit.partition(),
                         position(culprit).nextOffset(),

@@ -19,6 +19,8 @@ import io.tailrace.executor.ExecutorChecks;
 import io.tailrace.executor.claim.ReceivedRow;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.postgres.format.HeadersColumn;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -27,6 +29,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.header.internals.RecordHeaders;
 import org.apache.kafka.common.record.TimestampType;
@@ -322,6 +326,36 @@ class InboundDecoderTest {
         assertThat(untaken.mark().cause().orElseThrow()).contains("subscribe to shop.tombstone");
     }
 
+    @Test
+    void theGuidesTemplateGivesNoNameToARecordWithoutItsHeader() throws Exception {
+        Matcher template =
+                Pattern.compile("event-name: \"(.+)\"").matcher(Files.readString(Path.of("../docs/use/receiving.md")));
+        assertThat(template.find()).isTrue();
+        InboundDecoder guided = subscribed("*", template.group(1));
+        byte[] value = utf8("{\"count\":3}");
+
+        assertThat(guided.decode(record(null, value, "eventType=counted"), "id")
+                        .row()
+                        .name())
+                .isEqualTo("stock.counted");
+        for (var record : List.of(record(null, value), record(null, value, "EventType=counted"))) {
+            Arrival arrival = guided.decode(record, "id");
+            assertThat(arrival.kind()).isEqualTo(Arrival.Kind.UNREADABLE);
+            assertThat(arrival.row().mark().cause().orElseThrow()).contains("lacks {eventType}");
+        }
+        assertThat(guided.decode(record(utf8("7"), null), "id").row().name()).isEqualTo("shop.tombstone");
+    }
+
+    @Test
+    void namesTheMissingPlaceholderAndAdvisesNoDefault() throws Exception {
+        ReceivedRow row = subscribed("*", "{table}.{$.op}")
+                .decode(record(null, utf8("{\"payload\":{\"op\":\"c\"}}"), "table=customer"), "id")
+                .row();
+        assertThat(row.mark().cause().orElseThrow())
+                .contains("lacks {$.op} for")
+                .doesNotContain("default", "header");
+    }
+
     private static InboundDecoder subscribed(String events, String eventName) {
         TailraceConfig config = ConfigReader.readOrThrow(Map.of(
                 "namespace", "billing",
@@ -430,7 +464,7 @@ class InboundDecoderTest {
         ConsumerRecord<byte[], byte[]> binaryTenant = binary(null);
         binaryTenant.headers().add("ce_tenantid", new byte[] {-1});
         Map<String, ConsumerRecord<byte[], byte[]>> records = Map.ofEntries(
-                Map.entry("lacks a header for inbound.shop.event-name", record(utf8("secret"), utf8("secret"))),
+                Map.entry("lacks {ce_type} for inbound.shop.event-name", record(utf8("secret"), utf8("secret"))),
                 Map.entry("no valid event name", binary(null, "ce_type=" + "secret".repeat(40))),
                 Map.entry("has no id", binary(null, "ce_id=")),
                 Map.entry("ce_tenantid has more", binary(null, "ce_tenantid=" + "secret".repeat(11))),

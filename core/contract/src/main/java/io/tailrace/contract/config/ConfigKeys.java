@@ -536,7 +536,7 @@ public final class ConfigKeys {
             "{ce_type}",
             "A template for the name that a received event gets in this service. Each `{header}` stands"
                     + " for the value of that header, as in `sales.{eventType}`. A record that lacks the header"
-                    + " becomes a dead letter, unless you write `{header:default}`.");
+                    + " becomes a dead letter.");
     static final ConfigKey<String> INBOUND_EVENT_ID = optional(
             "inbound.*.event-id",
             ValueType.TEXT,

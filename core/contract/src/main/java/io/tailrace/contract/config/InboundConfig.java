@@ -108,6 +108,11 @@ public record InboundConfig(
         return !names(Settings.of(config)).isEmpty();
     }
 
+    /** Whether the entry names its source, as it must if there are several. */
+    public static boolean statesSource(TailraceConfig config, String name) {
+        return stated(Settings.of(config), name, ConfigKeys.INBOUND_SOURCE).isPresent();
+    }
+
     public Optional<RecordTemplate> idTemplate() {
         return templateOf(eventId, BY_POSITION);
     }

@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -58,6 +59,14 @@ public final class RecordTemplate {
             text.append(value).append(literals.get(values.size()));
         }
         return Optional.of(new Filled(text.toString(), values));
+    }
+
+    /** Returns the placeholders that {@link #fill} cannot fill, as the template writes them. */
+    public String missingIn(Fields fields) {
+        return placeholders.stream()
+                .filter(each -> valueOf(each, fields) == null)
+                .map(each -> "{" + each + "}")
+                .collect(Collectors.joining(" and "));
     }
 
     /** Whether a placeholder stands for this field. */

@@ -96,14 +96,15 @@ record GroupTakeover(Admin admin, String group, List<SenderTopic> topics) {
     private String problem(TopicPartition partition, String cause) {
         return ("The consumer group %s %s. Choose where it goes on, and repeat the command: kafka-consumer-groups.sh"
                         + " --bootstrap-server <broker> --group %s --topic %s:%d --reset-offsets --execute, with"
-                        + " --to-earliest or --to-latest")
+                        + " --to-earliest, which loses nothing but repeats what the group has handled there")
                 .formatted(group, cause, group, partition.topic(), partition.partition());
     }
 
     private StartRefused noOffsets() {
         return new StartRefused(
                 ("The consumer group %s has no offsets for %s. Check its id with kafka-consumer-groups.sh"
-                                + " --list. If Kafka has expired its offsets, seek to a time instead")
+                                + " --list. If Kafka has expired its offsets, seek to a time before its oldest unhandled"
+                                + " record, which repeats what the group has handled since")
                         .formatted(group, topics.stream().map(SenderTopic::name).toList()));
     }
 

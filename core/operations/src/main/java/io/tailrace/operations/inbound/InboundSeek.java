@@ -9,12 +9,14 @@ import io.tailrace.contract.config.InboundConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.operations.OperationFailedException;
 import io.tailrace.operations.OperatorDatabase;
+import io.tailrace.operations.ShellText;
 import io.tailrace.operations.inbound.StoredPositions.Position;
 import io.tailrace.postgres.Commits;
 import java.sql.SQLException;
 import java.time.Clock;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -30,6 +32,9 @@ import org.apache.kafka.common.TopicPartition;
  * <p>Only the inbox keeps a repeated event from taking effect again. A position therefore goes back only over offsets that
  * were received, and that the inbox still remembers. Any other offset may have been handled, here or by another consumer.
  * Before the first start, a seek only chooses the beginning, and has no limit.
+ *
+ * <p>A topic with a new id may hold copies from its {@link Predecessor}, or new records with old timestamps. Stopping short
+ * of them could lose events, so such a seek is refused instead.
  */
 public final class InboundSeek {
 
@@ -49,6 +54,7 @@ public final class InboundSeek {
      * @param taken what is read although it may take effect twice
      * @param withheld what lies between the target and a limit
      * @param isBeginningKnown false if an earlier release began the partition, so that all offsets count as received
+     * @param copiesUntil present if the topic has a new id; {@code repeated} then counts the offsets before this time
      */
     public record Move(
             String topic,
@@ -60,7 +66,8 @@ public final class InboundSeek {
             long kept,
             Risk taken,
             Risk withheld,
-            boolean isBeginningKnown) {
+            boolean isBeginningKnown,
+            Optional<Instant> copiesUntil) {
 
         /** Whether the position has stopped short of the target. */
         public boolean isLimited() {
@@ -101,13 +108,26 @@ public final class InboundSeek {
     /**
      * @param rememberedSince the inbox has a row for each event that was handled since then
      * @param remembered the offsets of that time
+     * @param copied the end of the offsets that may be copies from the predecessor
+     * @param unprotected the end of those that could take effect again
      */
     private record Target(
             SenderTopic topic,
             Map<TopicPartition, Long> wanted,
             Instant rememberedSince,
             Map<TopicPartition, Long> remembered,
-            Map<TopicPartition, Long> highWatermarks) {}
+            Map<TopicPartition, Long> highWatermarks,
+            Optional<Predecessor> predecessor,
+            Map<TopicPartition, Long> copied,
+            Map<TopicPartition, Long> unprotected) {
+
+        /** Counts the unprotected offsets from these on. */
+        long unprotectedFrom(Map<TopicPartition, Long> offsets) {
+            return unprotected.entrySet().stream()
+                    .mapToLong(end -> Math.max(0, end.getValue() - offsets.getOrDefault(end.getKey(), 0L)))
+                    .sum();
+        }
+    }
 
     private final TailraceConfig config;
     private final InboundConfig inbound;
@@ -138,11 +158,15 @@ public final class InboundSeek {
     }
 
     /**
-     * @throws StartRefused if the schema is not migrated, or a group cannot be taken over exactly
+     * @throws StartRefused if the schema is not migrated, a group cannot be taken over exactly, or a new topic may hold
+     *     copies that would take effect again
      * @throws OperationFailedException if a topic is unknown or missing, or the database fails
      */
     public List<Move> run(Request request) {
         List<Target> targets = findTargets(request.to(), request.only());
+        if (!request.acceptsRepeats()) {
+            refuseCopies(targets);
+        }
         return new OperatorDatabase(config.source()).call("setting the positions", connection -> {
             connection.setAutoCommit(false);
             StoredPositions positions = new StoredPositions(connection, config);
@@ -159,6 +183,68 @@ public final class InboundSeek {
             Commits.commit(connection);
             return List.copyOf(moves);
         });
+    }
+
+    /** Returns a time after the timestamps of the received records; empty if none was received. It does not ask Kafka. */
+    public Optional<Instant> receivedUntil() {
+        return inbound.topics().stream()
+                .flatMap(topic -> predecessor(topic, "").stream())
+                .map(Predecessor::receivedUntil)
+                .max(Comparator.naturalOrder());
+    }
+
+    /** Returns the command line of a seek in this inbound. */
+    public String commandLine(String... options) {
+        List<String> words = new ArrayList<>(List.of("subscriptions", "seek", inbound.name()));
+        if (InboundConfig.statesSource(config, inbound.name())) {
+            words.addAll(List.of("--source", config.source().name()));
+        }
+        words.addAll(List.of(options));
+        return ShellText.commandLine(words);
+    }
+
+    private Optional<Predecessor> predecessor(String topic, String presentId) {
+        return new OperatorDatabase(config.source()).call("reading the positions", connection -> {
+            StoredPositions positions = new StoredPositions(connection, config);
+            List<Position> former = positions.exist()
+                    ? positions.read(topic).stream()
+                            .filter(each -> !each.topicId().equals(presentId))
+                            .toList()
+                    : List.of();
+            return Predecessor.read(
+                    connection, config, topic, former, config.retention().oldestDeduplicated(clock.instant()));
+        });
+    }
+
+    private void refuseCopies(List<Target> targets) {
+        List<String> lines = new ArrayList<>();
+        for (Target target : targets) {
+            if (target.unprotectedFrom(target.wanted()) > 0) {
+                String topic = target.topic().name();
+                String until =
+                        target.predecessor().orElseThrow().unprotectedUntil().toString();
+                lines.add(
+                        ("Topic %s has a new id, and up to %s from before %s. They may be a mirror's copies of records"
+                                        + " that were already handled, which the receiver would not recognize.")
+                                .formatted(
+                                        topic,
+                                        Plural.of(
+                                                target.unprotectedFrom(
+                                                        target.topic().starts()),
+                                                "record"),
+                                        until));
+                lines.add("To lose nothing, read them. Each copy then takes effect again: "
+                        + commandLine("--topic", topic, "--to", "earliest", "--accept-repeats"));
+                lines.add("If they are copies, and the former topic was received to its end, skip them: "
+                        + commandLine("--topic", topic, "--to", until));
+            }
+        }
+        if (!lines.isEmpty()) {
+            if (targets.size() > 1) {
+                lines.add("No position has changed, so afterwards repeat this seek for the other topics.");
+            }
+            throw new StartRefused(lines);
+        }
     }
 
     /** Asks Kafka before the transaction begins, so that a slow broker does not hold up the receiver. */
@@ -185,12 +271,20 @@ public final class InboundSeek {
                 topics.forEach(topic -> wanted.putAll(topic.offsetsAt(scanner, time.instant())));
             }
             return topics.stream()
-                    .map(topic -> new Target(
-                            topic,
-                            wanted,
-                            remembered,
-                            topic.offsetsAt(scanner, remembered),
-                            AdminCalls.listOffsets(admin, topic.partitions(), OffsetSpec.latest())))
+                    .map(topic -> {
+                        Optional<Predecessor> former = predecessor(topic.name(), topic.id());
+                        return new Target(
+                                topic,
+                                wanted,
+                                remembered,
+                                topic.offsetsAt(scanner, remembered),
+                                AdminCalls.listOffsets(admin, topic.partitions(), OffsetSpec.latest()),
+                                former,
+                                former.map(each -> topic.offsetsAt(scanner, each.receivedUntil()))
+                                        .orElse(Map.of()),
+                                former.map(each -> topic.offsetsAt(scanner, each.unprotectedUntil()))
+                                        .orElse(Map.of()));
+                    })
                     .toList();
         }
     }
@@ -256,10 +350,11 @@ public final class InboundSeek {
                 stored.map(Position::nextOffset),
                 to,
                 received.countAbsent(next, to),
-                received.count(to, next),
+                received.count(to, next) + Math.max(0, target.copied().getOrDefault(partition, 0L) - to),
                 received.count(0, to),
                 new Risk(received.countAbsent(to, next), received.count(to, remembered)),
                 new Risk(received.countAbsent(wanted, to), received.count(wanted, Math.min(to, remembered))),
-                stored.map(each -> each.createdAt().isPresent()).orElse(true));
+                stored.map(each -> each.createdAt().isPresent()).orElse(true),
+                target.predecessor().map(Predecessor::receivedUntil));
     }
 }

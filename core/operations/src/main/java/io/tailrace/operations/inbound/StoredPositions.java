@@ -14,7 +14,7 @@ import org.apache.kafka.common.TopicPartition;
 final class StoredPositions {
 
     private static final String SELECT = """
-            SELECT partition, topic_id, next_offset, added, refusal, waiting, %s FROM %s WHERE topic = ? ORDER BY partition""";
+            SELECT partition, topic_id, next_offset, added, refusal, waiting, %s, updated_at FROM %s WHERE topic = ? ORDER BY partition""";
 
     private static final String BEGINNING = "start_offset, earlier_ranges, history_end, created_at";
 
@@ -50,7 +50,8 @@ final class StoredPositions {
             Optional<String> waiting,
             OffsetRanges received,
             long historyEnd,
-            Optional<Instant> createdAt) {}
+            Optional<Instant> createdAt,
+            Instant updatedAt) {}
 
     private final Connection connection;
     private final String table;
@@ -85,7 +86,8 @@ final class StoredPositions {
                                 .with(row.getLong(7), row.getLong(3)),
                         row.getLong(9),
                         Optional.ofNullable(row.getObject(10, OffsetDateTime.class))
-                                .map(OffsetDateTime::toInstant)),
+                                .map(OffsetDateTime::toInstant),
+                        row.getObject(11, OffsetDateTime.class).toInstant()),
                 topic);
     }
 

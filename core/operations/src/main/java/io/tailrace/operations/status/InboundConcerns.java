@@ -2,6 +2,7 @@ package io.tailrace.operations.status;
 
 import io.tailrace.contract.Plural;
 import io.tailrace.contract.SafeText;
+import io.tailrace.contract.record.InboundOutcome;
 import io.tailrace.operations.ShellText;
 import io.tailrace.operations.inbound.InboundTopic;
 import io.tailrace.operations.status.Concern.Kind;
@@ -16,6 +17,8 @@ public final class InboundConcerns {
             "Check that an executor with this inbound runs. The executor's health check says what the"
                     + " receiver is waiting for.";
 
+    private static final String DRY_RUN = " --dry-run";
+
     private InboundConcerns() {}
 
     /** Returns the topic's backlog, and which of its records were dropped. */
@@ -28,16 +31,26 @@ public final class InboundConcerns {
                 .strip();
     }
 
-    static Optional<Concern> ofIds(InboundTopic topic) {
+    /** Advises only {@code position}, because a template that repeats its value drops records. */
+    static Optional<Concern> ofIds(InboundTopic topic, boolean hasSeveralSources) {
+        String setting = "Set inbound." + topic.inbound() + ".event-id to position";
+        if (topic.lastDay().of(InboundOutcome.MERGED) > 0) {
+            return Optional.of(Concern.of(
+                            Kind.INBOUND_IDS_SHARED,
+                            "Different records of topic " + topic.topic() + " had the same event-id, and were dropped",
+                            "Unless they were only changed copies, events are missing. " + setting
+                                    + ", restart the executors, and seek back. The dropped records then run after newer"
+                                    + " events of their keys, and so does each duplicate that the sender has written.")
+                    .run(seek(topic, hasSeveralSources)));
+        }
         if (!topic.isIdInDoubt()) {
             return Optional.empty();
         }
         return Optional.of(Concern.of(
                 Kind.INBOUND_IDS_SHARED,
                 "Different records of topic " + topic.topic() + " have the same id",
-                "Each record became an event, but the id cannot distinguish a duplicate from a new event."
-                        + " Set inbound."
-                        + topic.inbound() + ".event-id to a value that is unique for each event, or to position."));
+                "Each record became an event, but the id cannot distinguish a duplicate from a new event. " + setting
+                        + ", which drops no record. A record that the sender writes twice then runs twice."));
     }
 
     /** Returns a text such as "At most 12 records unread, the oldest for 3 s.", or an empty one if the lag is not known. */
@@ -80,19 +93,19 @@ public final class InboundConcerns {
                         stopped,
                         "Kafka no longer has the records at the receiver's position. Ask the sender what"
                                 + " was lost, and choose where to resume.",
-                        seek(topic, hasSeveralSources, "earliest"));
+                        seek(topic, hasSeveralSources) + DRY_RUN);
             case RECREATED ->
                 refused(
                         stopped,
                         "The topic was deleted and recreated, so the receiver's position is no longer"
                                 + " valid. Choose where to resume.",
-                        seek(topic, hasSeveralSources, "earliest"));
+                        seek(topic, hasSeveralSources) + DRY_RUN);
             case COPIED ->
                 refused(
                         stopped,
                         "This database is a copy. If the copy should receive these events too, choose"
                                 + " where to resume.",
-                        seek(topic, hasSeveralSources, "latest"));
+                        seek(topic, hasSeveralSources) + DRY_RUN);
             case FORBIDDEN ->
                 Optional.of(Concern.of(
                         Kind.UNREADABLE, subject + " could not be read", "Grant your user Read and Describe on it."));
@@ -107,12 +120,12 @@ public final class InboundConcerns {
                         .isPresent();
     }
 
-    private static String seek(InboundTopic topic, boolean namesSource, String to) {
+    private static String seek(InboundTopic topic, boolean namesSource) {
         List<String> words = new ArrayList<>(List.of("subscriptions", "seek", topic.inbound()));
         if (namesSource) {
             words.add("--source=" + topic.source());
         }
-        words.addAll(List.of("--topic=" + topic.topic(), "--to=" + to, "--dry-run"));
+        words.addAll(List.of("--topic=" + topic.topic(), "--to=earliest"));
         return ShellText.commandLine(words);
     }
 

@@ -198,7 +198,8 @@ public record StatusVerdict(Concern headline, List<Concern> others, FlowReport f
             }
             topics.forEach(topic ->
                     InboundConcerns.of(topic, config.sources().size() > 1).ifPresent(concerns::add));
-            topics.forEach(topic -> InboundConcerns.ofIds(topic).ifPresent(concerns::add));
+            topics.forEach(topic ->
+                    InboundConcerns.ofIds(topic, config.sources().size() > 1).ifPresent(concerns::add));
             return List.copyOf(topics);
         }
 

@@ -31,6 +31,8 @@ import io.tailrace.testkit.TopicReader;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
@@ -39,6 +41,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
@@ -56,6 +59,8 @@ import org.junit.jupiter.api.io.TempDir;
 class ClusterMoveTest {
 
     private static EmbeddedBroker newBroker;
+
+    private final Instant sent = Instant.now().minusSeconds(60).truncatedTo(ChronoUnit.SECONDS);
 
     /** Stands for a kill. */
     private static final class Interruption extends RuntimeException {
@@ -187,35 +192,49 @@ class ClusterMoveTest {
     @Test
     void receivesFromNewClusterAfterSeek(Stack stack, @TempDir Path directory) throws Exception {
         String partner = stack.createTopic("partner", 1);
+        String mirrored = stack.createTopic("mirrored", 1);
         try (MovingShop shop = shop(
                 stack,
                 directory,
                 settings -> settings.with("inbound.partner.topics", partner)
-                        .with("inbound.partner.event-name", "sales.placed"))) {
+                        .with("inbound.partner.event-name", "sales.placed")
+                        .with("inbound.warehouse.topics", mirrored)
+                        .with("inbound.warehouse.event-name", "sales.placed"))) {
             TestPipeline pipeline = shop.pipeline;
             TailraceConfig old = pipeline.config();
             pipeline.run("subscriptions seek partner --to earliest");
+            pipeline.run("subscriptions seek warehouse --to earliest");
             send(old, partner, 1);
+            send(old, mirrored, 1, 2, 3);
             pipeline.start(PipelineStage.ROUTER);
             assertThat(pipeline.run(shop.useNewCluster() + " --dry-run", 3)).contains("has not received all");
             pipeline.configure(on(stack.bootstrapServers()));
             start(pipeline);
-            awaitUntil("the event is handled", () -> !shop.app.effects().isEmpty());
+            awaitUntil("the events are handled", () -> shop.app.effects().size() == 4);
 
             String move = shop.useNewCluster();
             shop.awaitDrained(move + " --dry-run");
             pipeline.stop(PipelineStage.ENGINE).stop(PipelineStage.EXECUTOR).stop(PipelineStage.ROUTER);
-            assertThat(pipeline.run(move)).contains("subscriptions seek partner --to earliest");
+            String notes = pipeline.run(move);
             try (Admin admin = KafkaClients.admin(pipeline.config().kafka())) {
-                AdminCalls.await(admin.createTopics(List.of(new NewTopic(partner, 1, (short) 1)))
+                AdminCalls.await(admin.createTopics(
+                                List.of(new NewTopic(partner, 1, (short) 1), new NewTopic(mirrored, 1, (short) 1)))
                         .all());
             }
+            // Both senders had moved before the receiver read their last records on the old cluster.
             send(pipeline.config(), partner, 2);
-            pipeline.run("subscriptions seek partner --to earliest");
+            send(pipeline.config(), mirrored, 1, 2, 3, 4);
+            pipeline.run(seeksIn(notes).get(0));
+            String refusal = pipeline.run(seeksIn(notes).get(1), 3);
+            assertThat(List.of(notes, refusal))
+                    .allMatch(text -> text.contains(sent.plusMillis(4).toString()));
+            assertThat(seeksIn(refusal).get(0)).endsWith("--accept-repeats");
+            pipeline.run(seeksIn(refusal).get(1));
             start(pipeline);
 
-            awaitUntil("both events are handled", () -> shop.app.effects().size() == 2);
-            assertThat(shop.app.effectsOf("partner")).containsExactly(1, 2);
+            awaitUntil("all events are handled", () -> shop.app.effects().size() >= 6);
+            assertThat(shop.app.effectsOf(partner)).containsExactly(1, 2);
+            assertThat(shop.app.effectsOf(mirrored)).containsExactly(1, 2, 3, 4);
             assertThat(pipeline.run("subscriptions rerun billing --since 1h --dry-run"))
                     .contains("went to an earlier raw topic");
         }
@@ -278,12 +297,25 @@ class ClusterMoveTest {
         }
     }
 
-    private static void send(TailraceConfig cluster, String topic, int n) {
+    private static List<String> seeksIn(String output) {
+        return Pattern.compile("tailrace (subscriptions seek .*)")
+                .matcher(output)
+                .results()
+                .map(each -> each.group(1))
+                .toList();
+    }
+
+    /** A record's key is its topic, and its timestamp depends only on its number, so that a copy keeps it. */
+    private void send(TailraceConfig cluster, String topic, int... numbers) {
         try (KafkaProducer<byte[], byte[]> producer = KafkaClients.producer(ClientSettings.producer(cluster.kafka()))) {
-            AdminCalls.await(producer.send(new ProducerRecord<>(
-                    topic,
-                    Bytes.utf8("partner").array(),
-                    Bytes.utf8("{\"n\":" + n + "}").array())));
+            for (int n : numbers) {
+                AdminCalls.await(producer.send(new ProducerRecord<>(
+                        topic,
+                        0,
+                        sent.toEpochMilli() + n,
+                        Bytes.utf8(topic).array(),
+                        Bytes.utf8("{\"n\":" + n + "}").array())));
+            }
         }
     }
 

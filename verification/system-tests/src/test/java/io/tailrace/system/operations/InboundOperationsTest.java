@@ -96,16 +96,19 @@ class InboundOperationsTest {
                                 .contains("Inbound shop, topic " + sender(stack), "No &lt;router&gt; runs."));
             }
 
-            // The positions of a former topic, which had more partitions, set no limit.
+            // The former topic had more partitions, and nothing was received from it.
             stack.execute(
                     "INSERT INTO tailrace.inbound_position (topic, partition, inbound, topic_id, next_offset) VALUES ('%s', 2, 'shop', '', 9)"
                             .formatted(sender(stack)),
-                    "UPDATE tailrace.inbound_position SET topic_id = 'former', refusal = 'recreated'");
+                    "UPDATE tailrace.inbound_position SET topic_id = 'former', refusal = 'recreated',"
+                            + " start_offset = next_offset, earlier_ranges = DEFAULT");
             seekAsAdvised(pipeline, "deleted and recreated");
             assertThat(pipeline.app.queryString(POSITIONS)).isEqualTo("0:0 1:0");
             stack.execute("UPDATE tailrace.inbound_position SET refusal = 'copied'");
             seekAsAdvised(pipeline, "is a copy");
-            assertThat(pipeline.app.queryString(POSITIONS)).isEqualTo("0:3 1:0");
+            assertThat(pipeline.app.queryString(POSITIONS))
+                    .as("nothing is skipped")
+                    .isEqualTo("0:0 1:0");
 
             stack.execute("DROP TABLE tailrace.inbound_position");
             assertThat(pipeline.parts.run("status")).contains("no table for its position");
@@ -122,12 +125,18 @@ class InboundOperationsTest {
                     pipeline.admin,
                     stack.bootstrapServers(),
                     pipeline.parts.topics().inboundEvents());
-            send(pipeline, 1, "", Duration.ZERO);
+            send(pipeline, 1, "", Duration.ofMinutes(10));
+            send(pipeline, 2, "", Duration.ZERO);
             pipeline.parts.run("subscriptions seek shop --to earliest");
             BrokerFiles.flipByte(stack, "sender", 0, 17);
             stack.execute("UPDATE tailrace.inbound_position SET waiting = 'partition 0 cannot be read'");
 
             assertThat(pipeline.parts.run("status")).contains("sender: waiting.", "partition 0 cannot be read");
+
+            pipeline.parts.run("subscriptions seek shop --topic %s --to 5m".formatted(sender(stack)));
+            assertThat(pipeline.app.queryString(POSITIONS))
+                    .as("only the damaged record is given up")
+                    .isEqualTo("0:1");
         }
     }
 

@@ -35,7 +35,8 @@ final class ListenerLog {
     void skipped(ConsumerRecord<?, ?> record, String problem) {
         LOG.log(
                 Level.ERROR,
-                "%s skipped the record at %s, because %s. To read it again, reset the group to that offset"
+                ("%s skipped the record at %s, because %s. To read it again, reset the group to that offset,"
+                                + " which also repeats the later records of its partition")
                         .formatted(listener, place(record), problem));
     }
 

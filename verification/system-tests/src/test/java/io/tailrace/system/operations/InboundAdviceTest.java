@@ -1,0 +1,165 @@
+package io.tailrace.system.operations;
+
+import static io.tailrace.system.fixture.BillingHandler.BILLING;
+import static io.tailrace.system.operations.VerifiedPipeline.SOLD;
+import static io.tailrace.system.operations.VerifiedPipeline.TIMEOUT;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
+import io.tailrace.broker.client.AdminCalls;
+import io.tailrace.broker.client.ClientSettings;
+import io.tailrace.broker.client.KafkaClients;
+import io.tailrace.system.fixture.PipelineStage;
+import io.tailrace.testkit.RealParts;
+import io.tailrace.testkit.Stack;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.IntFunction;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.slf4j.LoggerFactory;
+
+/** Follows what Tailrace advises about received topics, and compares the handler's effects with what was sent. */
+@RealParts
+@Tag("long")
+class InboundAdviceTest {
+
+    private static final String ADVISED_ID = "[Ss]et inbound\\.shop\\.event-id to (\\w+)";
+    private static final IntFunction<String> NO_ID = n -> "";
+
+    private final Instant sent = Instant.now().minus(Duration.ofHours(1));
+
+    @Test
+    void theAdviceOnSharedIdsLosesNothingAndBringsDroppedRecordsBack(Stack stack) throws SQLException {
+        String topic = stack.createTopic("sender", 1);
+        ListAppender<ILoggingEvent> log = new ListAppender<>();
+        log.list = new CopyOnWriteArrayList<>();
+        log.start();
+        Logger logger = (Logger) LoggerFactory.getLogger("io.tailrace.executor.inbound");
+        logger.addAppender(log);
+        try (VerifiedPipeline pipeline = receiving(stack, topic)) {
+            send(pipeline, topic, n -> "snapshot", 1, 2);
+            awaitEffects(pipeline, topic, 1, 2);
+            restartWithId(pipeline, find(ADVISED_ID, pipeline.parts.run("status")));
+            send(pipeline, topic, n -> "snapshot", 3, 4);
+            awaitEffects(pipeline, topic, 1, 2, 3, 4);
+            assertThat(pipeline.parts.run("status")).doesNotContainPattern(ADVISED_ID);
+
+            restartWithId(pipeline, "{id}");
+            send(pipeline, topic, n -> n < 8 ? "bulk" : "single", 5, 6, 7, 8);
+            awaitEffects(pipeline, topic, 1, 2, 3, 4, 5, 8);
+            String status = pipeline.parts.run("status");
+            assertThat(status).contains("WARNING", "were dropped");
+            await().atMost(TIMEOUT)
+                    .until(() -> log.list.stream()
+                            .anyMatch(line -> line.getFormattedMessage().contains("was dropped")));
+
+            restartWithId(pipeline, find(ADVISED_ID, status));
+            assertThat(pipeline.parts.run("status"))
+                    .as("the records are still missing")
+                    .contains("were dropped");
+            pipeline.parts.run(find("tailrace (subscriptions seek .*)", status));
+            send(pipeline, topic, n -> "bulk", 9);
+            awaitEffects(pipeline, topic, 1, 2, 3, 4, 5, 8, 6, 7, 9);
+            assertThat(pipeline.parts.run("status")).doesNotContainPattern(ADVISED_ID);
+        } finally {
+            logger.detachAppender(log);
+        }
+    }
+
+    @Test
+    void aRefilledTopicRepeatsEventsOnlyIfTheOperatorAcceptsIt(Stack stack) throws SQLException {
+        String plain = stack.createTopic("plain", 1);
+        String identified = stack.createTopic("identified", 1);
+        try (VerifiedPipeline pipeline = receiving(stack, plain + "," + identified)) {
+            send(pipeline, plain, NO_ID, 1, 2);
+            send(pipeline, identified, Integer::toString, 1, 2);
+            awaitEffects(pipeline, plain, 1, 2);
+            awaitEffects(pipeline, identified, 1, 2);
+
+            pipeline.stopExecutor();
+            AdminCalls.await(
+                    pipeline.admin.deleteTopics(List.of(plain, identified)).all());
+            await().atMost(TIMEOUT)
+                    .untilAsserted(() -> assertThat(stack.topics()).doesNotContain(plain, identified));
+            send(pipeline, stack.createTopic("plain", 1), NO_ID, 1, 2, 3);
+            send(pipeline, stack.createTopic("identified", 1), Integer::toString, 1, 2, 3);
+            pipeline.startExecutor();
+            await().atMost(TIMEOUT)
+                    .until(() -> pipeline.app.queryLong("SELECT count(refusal) FROM tailrace.inbound_position") == 2);
+            String status = pipeline.parts.run("status");
+
+            pipeline.parts.run(advisedSeek(status, identified));
+            awaitEffects(pipeline, identified, 1, 2, 3);
+
+            String refusal = pipeline.parts.run(advisedSeek(status, plain), 3);
+            assertThat(refusal).contains("up to 2 records");
+            assertThat(pipeline.parts.run(
+                            find("tailrace (subscriptions seek .* --accept-repeats)", refusal) + " -o json"))
+                    .contains("\"repeated\" : 2", "\"skipped\" : 0");
+            awaitEffects(pipeline, plain, 1, 2, 1, 2, 3);
+        }
+    }
+
+    private static VerifiedPipeline receiving(Stack stack, String topics) throws SQLException {
+        VerifiedPipeline pipeline = new VerifiedPipeline(
+                stack,
+                settings -> settings.subscription(BILLING, SOLD)
+                        .with("inbound.shop.topics", topics)
+                        .with("inbound.shop.event-name", SOLD));
+        pipeline.parts.start(PipelineStage.ROUTER, PipelineStage.ENGINE);
+        pipeline.startExecutor();
+        return pipeline;
+    }
+
+    private static void restartWithId(VerifiedPipeline pipeline, String eventId) {
+        pipeline.stopExecutor();
+        pipeline.parts.configure(settings -> settings.with("inbound.shop.event-id", eventId));
+        pipeline.startExecutor();
+    }
+
+    /** A record's key is its topic, and its timestamp depends only on its number, so that a copy keeps it. */
+    private void send(VerifiedPipeline pipeline, String topic, IntFunction<String> id, int... numbers) {
+        try (KafkaProducer<byte[], byte[]> producer = KafkaClients.producer(
+                ClientSettings.producer(pipeline.parts.config().kafka()))) {
+            for (int n : numbers) {
+                var record = new ProducerRecord<>(
+                        topic,
+                        0,
+                        sent.toEpochMilli() + n,
+                        topic.getBytes(UTF_8),
+                        ("{\"n\":" + n + "}").getBytes(UTF_8));
+                if (!id.apply(n).isEmpty()) {
+                    record.headers().add("id", id.apply(n).getBytes(UTF_8));
+                }
+                AdminCalls.await(producer.send(record));
+            }
+        }
+    }
+
+    private static void awaitEffects(VerifiedPipeline pipeline, String key, Integer... expected) throws SQLException {
+        await().atMost(TIMEOUT).until(() -> pipeline.app.effectsOf(key).size() >= expected.length);
+        assertThat(pipeline.app.effectsOf(key)).containsExactly(expected);
+    }
+
+    private static String advisedSeek(String status, String topic) {
+        return find("tailrace (subscriptions seek .*" + Pattern.quote(topic) + ".*) --dry-run", status);
+    }
+
+    private static String find(String pattern, String output) {
+        Matcher found = Pattern.compile(pattern).matcher(output);
+        assertThat(found.find()).as("%s in %s", pattern, output).isTrue();
+        return found.group(1);
+    }
+}
