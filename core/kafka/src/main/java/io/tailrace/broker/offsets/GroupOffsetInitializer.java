@@ -340,9 +340,10 @@ public record GroupOffsetInitializer(
                     + resetCommand(partitionOffsets.partition(), partitionOffsets.earliest());
         }
         return summary
-                + ": up to %d records, %d to %d, were deleted unread. Insert their rows again from the tables, or accept the loss;"
+                + ": up to %d records, %d to %d, were deleted unread. Do not insert their rows again yet, because a pending row would run twice."
                         .formatted(partitionOffsets.earliest() - at, at, partitionOffsets.earliest() - 1)
-                + " then reset the group to the earliest record: "
+                + " Reset the group to the earliest record, start the parts, and run tailrace verify --since <a time before"
+                + " the outage>, which names the missing rows and how to mend them. To reset: "
                 + resetCommand(partitionOffsets.partition(), partitionOffsets.earliest());
     }
 

@@ -6,6 +6,7 @@ import static io.tailrace.system.operations.VerifiedPipeline.SOLD;
 import static io.tailrace.system.operations.VerifiedPipeline.TIMEOUT;
 import static io.tailrace.system.operations.VerifiedPipeline.counts;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 
 import io.tailrace.broker.client.AdminCalls;
@@ -21,8 +22,12 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -81,6 +86,43 @@ class RemovedRecordsTest {
                                     topics.commands() + ": retention.bytes must be -1",
                                     changelog + ": cleanup.policy must be compact")
                             .doesNotContain("is compacted", "rows-wrong"));
+        }
+    }
+
+    @Test
+    void commandsThatWereDeletedUnreadRunOnceByTheAdviceOfTheRefusal(Stack stack) throws SQLException {
+        try (VerifiedPipeline pipeline = new VerifiedPipeline(stack, settings -> settings)) {
+            String commands = pipeline.parts.topics().commands();
+            pipeline.startExecutor();
+            pipeline.parts.start(PipelineStage.ROUTER, PipelineStage.ENGINE);
+            pipeline.app.insertCommand("order-1", "{\"n\": 1}");
+            pipeline.awaitClean(Topics.COMMANDS, Map.of(DELIVERED, 1L));
+            pipeline.stopExecutor();
+            List<UUID> lost = List.of(
+                    pipeline.app.insertCommand("order-1", "{\"n\": 2}"),
+                    pipeline.app.insertCommand("order-1", "{\"n\": 3}"));
+            pipeline.awaitRecords(commands, 3);
+            pipeline.deleteRecords(commands);
+
+            Throwable refusal = catchThrowable(pipeline::startExecutor);
+            pipeline.stopExecutor();
+            assertThat(refusal).hasMessageContaining("run tailrace verify");
+            Matcher reset = Pattern.compile("--group (\\S+) --topic (\\S+):0 --reset-offsets --to-offset (\\d+)")
+                    .matcher(String.valueOf(refusal.getMessage()));
+            assertThat(reset.find()).isTrue();
+            AdminCalls.await(pipeline.admin
+                    .alterConsumerGroupOffsets(
+                            reset.group(1),
+                            Map.of(
+                                    new TopicPartition(reset.group(2), 0),
+                                    new OffsetAndMetadata(Long.parseLong(reset.group(3)))))
+                    .all());
+            pipeline.startExecutor();
+            await().atMost(TIMEOUT).until(() -> pipeline.report().findings().size() == 2);
+            pipeline.mend(pipeline.expectWrong("missing commands", lost));
+
+            pipeline.awaitClean(Topics.COMMANDS, Map.of(DELIVERED, 3L));
+            assertThat(pipeline.app.effectsOf("order-1")).containsExactly(1, 2, 3);
         }
     }
 
