@@ -177,7 +177,8 @@ public final class InboundDecoder {
                 && inbound.eventId().isEmpty()
                 && envelope.form() != Form.PLAIN
                 && envelope.form() != Form.DEBEZIUM) {
-            throw new UnreadableRecord("the CloudEvent has no id; set inbound.%s.event-id to position and seek back"
+            throw new UnreadableRecord(("the CloudEvent has no id; correct the sender. Only if no record has an id, set"
+                            + " inbound.%s.event-id to position and seek back; duplicates then run twice")
                     .formatted(inbound.name()));
         }
         Identity identity = inbound.eventId().isPresent() ? statedIdentity(fields) : declared;

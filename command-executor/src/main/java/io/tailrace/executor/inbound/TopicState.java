@@ -29,9 +29,11 @@ record TopicState(Kind kind, String reason) {
             case "copied" -> "this database is a copy of the one that read the topic";
             default -> "the table inbound_position says so";
         };
+        // A copy must not redo the original's work.
+        String to = refusal.equals("copied") ? "latest" : "earliest";
         return new TopicState(
                 Kind.REFUSED,
-                "%s (%s). Choose where to resume: tailrace subscriptions seek %s --topic %s --to earliest --dry-run"
-                        .formatted(cause, refusal, inbound, topic));
+                "%s (%s). Choose where to resume: tailrace subscriptions seek %s --topic %s --to %s --dry-run"
+                        .formatted(cause, refusal, inbound, topic, to));
     }
 }

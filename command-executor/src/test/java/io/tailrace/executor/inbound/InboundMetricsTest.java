@@ -16,7 +16,7 @@ class InboundMetricsTest {
     void aRefusalOutlastsAnOutageButNotTheLossOfTheLock() {
         status.report("orders", TopicState.refused("copied", "shop", "orders"), 7);
         status.fail("the database is down");
-        assertThat(status.detail()).contains("is a copy", "subscriptions seek shop --topic orders");
+        assertThat(status.detail()).contains("is a copy", "subscriptions seek shop --topic orders --to latest");
         assertThat(registry.get("tailrace.inbound.refused").gauge().value()).isOne();
 
         status.standBy();

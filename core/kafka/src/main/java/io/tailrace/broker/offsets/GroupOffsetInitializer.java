@@ -343,7 +343,8 @@ public record GroupOffsetInitializer(
                 + ": up to %d records, %d to %d, were deleted unread. Do not insert their rows again yet, because a pending row would run twice."
                         .formatted(partitionOffsets.earliest() - at, at, partitionOffsets.earliest() - 1)
                 + " Reset the group to the earliest record, start the parts, and run tailrace verify --since <a time before"
-                + " the outage>, which names the missing rows and how to mend them. To reset: "
+                + " the outage>, which names the pending rows and how to mend them. It may not name expired events,"
+                + " which are lost unless they are published again. To reset: "
                 + resetCommand(partitionOffsets.partition(), partitionOffsets.earliest());
     }
 

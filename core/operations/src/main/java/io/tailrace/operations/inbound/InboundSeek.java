@@ -165,7 +165,7 @@ public final class InboundSeek {
     public List<Move> run(Request request) {
         List<Target> targets = findTargets(request.to(), request.only());
         if (!request.acceptsRepeats()) {
-            refuseCopies(targets);
+            refuseCopies(targets, request.to());
         }
         return new OperatorDatabase(config.source()).call("setting the positions", connection -> {
             connection.setAutoCommit(false);
@@ -211,18 +211,23 @@ public final class InboundSeek {
                             .filter(each -> !each.topicId().equals(presentId))
                             .toList()
                     : List.of();
+            boolean usesIds = !inbound.eventId().equals(Optional.of(InboundConfig.BY_POSITION));
             return Predecessor.read(
-                    connection, config, topic, former, config.retention().oldestDeduplicated(clock.instant()));
+                    connection,
+                    config,
+                    topic,
+                    former,
+                    usesIds,
+                    config.retention().oldestDeduplicated(clock.instant()));
         });
     }
 
-    private void refuseCopies(List<Target> targets) {
+    private void refuseCopies(List<Target> targets, SeekTarget to) {
         List<String> lines = new ArrayList<>();
         for (Target target : targets) {
             if (target.unprotectedFrom(target.wanted()) > 0) {
                 String topic = target.topic().name();
-                String until =
-                        target.predecessor().orElseThrow().unprotectedUntil().toString();
+                Predecessor former = target.predecessor().orElseThrow();
                 lines.add(
                         ("Topic %s has a new id, and up to %s from before %s. They may be a mirror's copies of records"
                                         + " that were already handled, which the receiver would not recognize.")
@@ -232,11 +237,18 @@ public final class InboundSeek {
                                                 target.unprotectedFrom(
                                                         target.topic().starts()),
                                                 "record"),
-                                        until));
+                                        former.unprotectedUntil()));
                 lines.add("To lose nothing, read them. Each copy then takes effect again: "
-                        + commandLine("--topic", topic, "--to", "earliest", "--accept-repeats"));
-                lines.add("If they are copies, and the former topic was received to its end, skip them: "
-                        + commandLine("--topic", topic, "--to", until));
+                        + (to.equals(new SeekTarget.Time(EARLIEST))
+                                ? commandLine("--topic", topic, "--to", "earliest", "--accept-repeats")
+                                : "repeat this command with --accept-repeats"));
+                String skip =
+                        commandLine("--topic", topic, "--to", former.skipTo().toString());
+                lines.add("If they are copies, and the former topic was received to its end, skip them"
+                        + (former.skipTo().isBefore(former.unprotectedUntil())
+                                ? ". A sender's clock was ahead, so the last copies take effect again: " + skip
+                                        + " --accept-repeats"
+                                : ": " + skip));
             }
         }
         if (!lines.isEmpty()) {

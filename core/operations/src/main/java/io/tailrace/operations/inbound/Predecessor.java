@@ -8,6 +8,7 @@ import io.tailrace.postgres.Sql;
 import io.tailrace.postgres.format.HeadersColumn;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.Collections;
@@ -22,8 +23,15 @@ import org.jspecify.annotations.Nullable;
  *
  * @param receivedUntil the received records have earlier timestamps
  * @param unprotectedUntil a copy of an earlier record could take effect again
+ * @param lastRead by the database's clock
  */
-record Predecessor(Instant receivedUntil, Instant unprotectedUntil) {
+record Predecessor(Instant receivedUntil, Instant unprotectedUntil, Instant lastRead) {
+
+    /** How far a sender's clock may be ahead of the database's. */
+    private static final Duration CLOCK_MARGIN = Duration.ofHours(1);
+
+    /** How long a printed time stays valid, although the inbox goes on forgetting. */
+    private static final Duration TIME_TO_ACT = Duration.ofHours(1);
 
     private static final String STORED = "FROM %s WHERE topic = ? AND outcome IN ('stored', 'shared')";
 
@@ -41,10 +49,16 @@ record Predecessor(Instant receivedUntil, Instant unprotectedUntil) {
      * Returns empty if nothing was received at these positions.
      *
      * @param connection in autocommit mode
+     * @param usesIds false if the present setting ignores the records' ids
      * @param remembered the inbox has a row for each event that was handled since then
      */
     static Optional<Predecessor> read(
-            Connection connection, TailraceConfig config, String topic, List<Position> positions, Instant remembered)
+            Connection connection,
+            TailraceConfig config,
+            String topic,
+            List<Position> positions,
+            boolean usesIds,
+            Instant remembered)
             throws SQLException {
         List<Position> read =
                 positions.stream().filter(each -> !each.received().isEmpty()).toList();
@@ -67,9 +81,9 @@ record Predecessor(Instant receivedUntil, Instant unprotectedUntil) {
                             topic)
                     .stream()
                     .max(Comparator.naturalOrder())
-                    .filter(lastRead::isAfter)
+                    .map(time -> Collections.min(List.of(time, lastRead.plus(CLOCK_MARGIN))))
                     .orElse(lastRead);
-            hadIds = Sql.isTrue(connection, HAD_IDS.formatted(records), topic);
+            hadIds = usesIds && Sql.isTrue(connection, HAD_IDS.formatted(records), topic);
         } catch (SQLException e) {
             if (!UNREADABLE.contains(String.valueOf(e.getSQLState()))) {
                 throw e;
@@ -83,7 +97,13 @@ record Predecessor(Instant receivedUntil, Instant unprotectedUntil) {
                 : until;
         return Optional.of(new Predecessor(
                 until.truncatedTo(ChronoUnit.MILLIS),
-                Collections.min(List.of(until, unprotected)).truncatedTo(ChronoUnit.MILLIS)));
+                Collections.min(List.of(until, unprotected)).truncatedTo(ChronoUnit.MILLIS),
+                lastRead.truncatedTo(ChronoUnit.MILLIS)));
+    }
+
+    /** Returns the time that skips the copies. It ends at the last read, because any later record may be a new one. */
+    Instant skipTo() {
+        return Collections.min(List.of(unprotectedUntil.plus(TIME_TO_ACT), receivedUntil, lastRead.plusMillis(1)));
     }
 
     /** An id protects a record only if the record was received, and the inbox still remembers it. */

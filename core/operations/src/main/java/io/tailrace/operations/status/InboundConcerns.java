@@ -41,7 +41,7 @@ public final class InboundConcerns {
                             "Unless they were only changed copies, events are missing. " + setting
                                     + ", restart the executors, and seek back. The dropped records then run after newer"
                                     + " events of their keys, and so does each duplicate that the sender has written.")
-                    .run(seek(topic, hasSeveralSources)));
+                    .run(seek(topic, hasSeveralSources, "earliest")));
         }
         if (!topic.isIdInDoubt()) {
             return Optional.empty();
@@ -93,19 +93,19 @@ public final class InboundConcerns {
                         stopped,
                         "Kafka no longer has the records at the receiver's position. Ask the sender what"
                                 + " was lost, and choose where to resume.",
-                        seek(topic, hasSeveralSources) + DRY_RUN);
+                        seek(topic, hasSeveralSources, "earliest") + DRY_RUN);
             case RECREATED ->
                 refused(
                         stopped,
                         "The topic was deleted and recreated, so the receiver's position is no longer"
                                 + " valid. Choose where to resume.",
-                        seek(topic, hasSeveralSources) + DRY_RUN);
+                        seek(topic, hasSeveralSources, "earliest") + DRY_RUN);
             case COPIED ->
                 refused(
                         stopped,
                         "This database is a copy. If the copy should receive these events too, choose"
                                 + " where to resume.",
-                        seek(topic, hasSeveralSources) + DRY_RUN);
+                        seek(topic, hasSeveralSources, "latest") + DRY_RUN);
             case FORBIDDEN ->
                 Optional.of(Concern.of(
                         Kind.UNREADABLE, subject + " could not be read", "Grant your user Read and Describe on it."));
@@ -120,12 +120,12 @@ public final class InboundConcerns {
                         .isPresent();
     }
 
-    private static String seek(InboundTopic topic, boolean namesSource) {
+    private static String seek(InboundTopic topic, boolean namesSource, String to) {
         List<String> words = new ArrayList<>(List.of("subscriptions", "seek", topic.inbound()));
         if (namesSource) {
             words.add("--source=" + topic.source());
         }
-        words.addAll(List.of("--topic=" + topic.topic(), "--to=earliest"));
+        words.addAll(List.of("--topic=" + topic.topic(), "--to=" + to));
         return ShellText.commandLine(words);
     }
 

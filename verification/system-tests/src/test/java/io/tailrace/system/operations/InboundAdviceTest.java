@@ -5,6 +5,7 @@ import static io.tailrace.system.operations.VerifiedPipeline.SOLD;
 import static io.tailrace.system.operations.VerifiedPipeline.TIMEOUT;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 
 import ch.qos.logback.classic.Logger;
@@ -13,13 +14,19 @@ import ch.qos.logback.core.read.ListAppender;
 import io.tailrace.broker.client.AdminCalls;
 import io.tailrace.broker.client.ClientSettings;
 import io.tailrace.broker.client.KafkaClients;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.operations.inbound.InboundSeek;
 import io.tailrace.system.fixture.PipelineStage;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import java.sql.SQLException;
+import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.temporal.ChronoUnit;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.IntFunction;
 import java.util.regex.Matcher;
@@ -38,7 +45,7 @@ class InboundAdviceTest {
     private static final String ADVISED_ID = "[Ss]et inbound\\.shop\\.event-id to (\\w+)";
     private static final IntFunction<String> NO_ID = n -> "";
 
-    private final Instant sent = Instant.now().minus(Duration.ofHours(1));
+    private final Instant sent = Instant.now().minus(Duration.ofHours(1)).truncatedTo(ChronoUnit.MILLIS);
 
     @Test
     void theAdviceOnSharedIdsLosesNothingAndBringsDroppedRecordsBack(Stack stack) throws SQLException {
@@ -100,16 +107,45 @@ class InboundAdviceTest {
                     .until(() -> pipeline.app.queryLong("SELECT count(refusal) FROM tailrace.inbound_position") == 2);
             String status = pipeline.parts.run("status");
 
+            stack.execute("UPDATE tailrace.inbound_position SET created_at = now() - interval '2 hours'");
+            assertThatSkipStaysValidWhileInboxForgets(pipeline, identified);
+            pipeline.parts.configure(settings -> settings.with("inbound.shop.event-id", "position"));
+            assertThat(pipeline.parts.run(advisedSeek(status, identified), 3)).contains("up to 2 records");
+            pipeline.parts.configure(settings -> settings.with("inbound.shop.event-id", "{id}"));
             pipeline.parts.run(advisedSeek(status, identified));
             awaitEffects(pipeline, identified, 1, 2, 3);
 
+            // The second record's timestamp is now ahead of the database's clock.
+            stack.execute("UPDATE tailrace.inbound_position SET updated_at = '%s' WHERE topic = '%s'"
+                    .formatted(sent.plusMillis(1), plain));
             String refusal = pipeline.parts.run(advisedSeek(status, plain), 3);
             assertThat(refusal).contains("up to 2 records");
+            assertThat(pipeline.parts.run(
+                            find("clock was ahead.*tailrace (subscriptions seek .*)", refusal) + " --dry-run -o json"))
+                    .contains("\"repeated\" : 1", "\"skipped\" : 1");
+            assertThat(pipeline.parts.run("subscriptions seek shop --topic %s --to 2h".formatted(plain), 3))
+                    .contains("repeat this command with --accept-repeats")
+                    .doesNotContain("earliest");
             assertThat(pipeline.parts.run(
                             find("tailrace (subscriptions seek .* --accept-repeats)", refusal) + " -o json"))
                     .contains("\"repeated\" : 2", "\"skipped\" : 0");
             awaitEffects(pipeline, plain, 1, 2, 1, 2, 3);
         }
+    }
+
+    /** The inbox has forgotten the first record at the refusal, and the second one a minute later. */
+    private void assertThatSkipStaysValidWhileInboxForgets(VerifiedPipeline pipeline, String topic) {
+        TailraceConfig config = pipeline.parts.config();
+        Duration memory = Duration.between(config.retention().oldestDeduplicated(sent), sent);
+        Clock clock = Clock.fixed(sent.plusMillis(2).plus(memory), ZoneOffset.UTC);
+        Throwable refusal = catchThrowable(
+                () -> new InboundSeek(config, "shop", clock).run(InboundSeek.EARLIEST, Optional.of(topic), true));
+        Instant printed = Instant.parse(find("skip them: .* --to '?([^' ]+Z)", String.valueOf(refusal)));
+
+        InboundSeek later = new InboundSeek(config, "shop", Clock.offset(clock, Duration.ofMinutes(1)));
+        assertThat(later.run(printed, Optional.of(topic), true))
+                .extracting(InboundSeek.Move::to)
+                .containsExactly(2L);
     }
 
     private static VerifiedPipeline receiving(Stack stack, String topics) throws SQLException {

@@ -106,9 +106,7 @@ class InboundOperationsTest {
             assertThat(pipeline.app.queryString(POSITIONS)).isEqualTo("0:0 1:0");
             stack.execute("UPDATE tailrace.inbound_position SET refusal = 'copied'");
             seekAsAdvised(pipeline, "is a copy");
-            assertThat(pipeline.app.queryString(POSITIONS))
-                    .as("nothing is skipped")
-                    .isEqualTo("0:0 1:0");
+            assertThat(pipeline.app.queryString(POSITIONS)).isEqualTo("0:3 1:0");
 
             stack.execute("DROP TABLE tailrace.inbound_position");
             assertThat(pipeline.parts.run("status")).contains("no table for its position");
