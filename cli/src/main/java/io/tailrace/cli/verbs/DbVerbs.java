@@ -116,37 +116,12 @@ public final class DbVerbs extends Verb.Group {
             boolean started;
             try (Connection connection =
                     Sessions.of(singleSource.source(), SessionPurpose.SCHEMA).open()) {
-                Ownership ownership = Ownership.of(
-                        singleSource.namespace(), singleSource.source().name());
-                List<String> adopted = adoptCopy
-                        ? new AdoptCopyStep(singleSource, ownership, line -> err.println(prefix + line)).run(connection)
-                        : List.of();
-                adopted.forEach(line -> out.println(prefix + line));
-                TableNames tables = singleSource.source().tables();
-                Consumer<String> progress = line -> err.println(prefix + line);
-                MigrationReport report = schema.hasOnlyTables()
-                        ? Schema.migrateTables(connection, tables, ownership, schema.grants(), progress)
-                        : Schema.migrate(connection, tables, schema.scope(), ownership, schema.grants(), progress);
-                if (schema.isCaptured()) {
-                    Schema.presetRecordLimit(connection, singleSource.source().tables(), recordLimit(singleSource));
-                }
-                report.done().forEach(line -> out.println(prefix + line));
-                boolean partitioned = schema.partitionsOutbox()
-                        && Schema.partitionOutbox(
-                                connection, singleSource.source().tables(), ownership);
-                if (partitioned) {
-                    out.println(
-                            prefix + "made the outbox a partitioned table, by occurred_at, with a DEFAULT partition");
-                }
-                List<String> stepped = steps.run(connection, tables, progress);
-                stepped.forEach(line -> out.println(prefix + line));
-                if (!report.changed() && !partitioned && stepped.isEmpty() && adopted.isEmpty()) {
-                    out.println(prefix + "the database is up to date");
-                }
-                report.notes().forEach(note -> err.println("note: " + prefix + note));
-                if (schema.scope() == Scope.ALL) {
-                    SchemaSteps.notices(connection, singleSource.source().tables())
-                            .forEach(note -> err.println("note: " + prefix + note));
+                MigrationFootprint before = MigrationFootprint.read(connection, singleSource);
+                try {
+                    install(connection, before, prefix, out);
+                } catch (SQLException | RuntimeException e) {
+                    before.leftBehind().ifPresent(line -> err.println(prefix + line));
+                    throw e;
                 }
                 started = schema.isCaptured()
                         && Schema.source(connection, singleSource.source().tables())
@@ -161,6 +136,48 @@ public final class DbVerbs extends Verb.Group {
                     refusal -> err.println(prefix + "The schema is up to date, but the engine would refuse to start: "
                             + ProgramName.inMessage(refusal)));
             return refusals.isEmpty() ? ExitCodes.OK : ExitCodes.FAILED;
+        }
+
+        private void install(Connection connection, MigrationFootprint before, String prefix, PrintWriter out)
+                throws SQLException {
+            TailraceConfig singleSource = before.config();
+            PrintWriter err = err();
+            int recordLimit = schema.isCaptured() ? recordLimit(singleSource) : 0;
+            if (adoptCopy) {
+                // The migration checks them too, but only after the adoption has cancelled rows and created a slot.
+                schema.grants().requireRoles(connection);
+            }
+            Ownership ownership =
+                    Ownership.of(singleSource.namespace(), singleSource.source().name());
+            List<String> adopted = adoptCopy
+                    ? new AdoptCopyStep(singleSource, ownership, line -> err.println(prefix + line)).run(connection)
+                    : List.of();
+            adopted.forEach(line -> out.println(prefix + line));
+            TableNames tables = singleSource.source().tables();
+            Consumer<String> progress = line -> err.println(prefix + line);
+            MigrationReport report = schema.hasOnlyTables()
+                    ? Schema.migrateTables(connection, tables, ownership, schema.grants(), progress)
+                    : Schema.migrate(connection, tables, schema.scope(), ownership, schema.grants(), progress);
+            if (schema.isCaptured()) {
+                Schema.presetRecordLimit(connection, singleSource.source().tables(), recordLimit);
+            }
+            before.shorten(report.done()).forEach(line -> out.println(prefix + line));
+            before.unlimitedSlot(connection).ifPresent(note -> err.println("note: " + prefix + note));
+            boolean partitioned = schema.partitionsOutbox()
+                    && Schema.partitionOutbox(connection, singleSource.source().tables(), ownership);
+            if (partitioned) {
+                out.println(prefix + "made the outbox a partitioned table, by occurred_at, with a DEFAULT partition");
+            }
+            List<String> stepped = steps.run(connection, tables, progress);
+            stepped.forEach(line -> out.println(prefix + line));
+            if (!report.changed() && !partitioned && stepped.isEmpty() && adopted.isEmpty()) {
+                out.println(prefix + "the database is up to date");
+            }
+            report.notes().forEach(note -> err.println("note: " + prefix + note));
+            if (schema.scope() == Scope.ALL) {
+                SchemaSteps.notices(connection, singleSource.source().tables())
+                        .forEach(note -> err.println("note: " + prefix + note));
+            }
         }
     }
 

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests that the verbs report pauses, missing grants and a taken port. */
+/** Tests that the verbs report pauses, missing grants, what a migration has done, and a taken port. */
 @RealParts
 @Tag("long")
 class OperatorChecksTest {
@@ -59,6 +59,46 @@ class OperatorChecksTest {
 
         run("db", "migrate", "--grant-to", role);
         assertThat(run("db", "check", "--grant-to", role).exitCode()).isZero();
+    }
+
+    @Test
+    void migrationChecksItsRolesBeforeItChangesAnything(Stack stack) throws Exception {
+        configure(stack, 0);
+
+        CliResult misspelt = run("db", "migrate", "--grant-to", "postgres,shopapp", "--grant-insert-to", "shopweb");
+        assertThat(misspelt.exitCode()).isEqualTo(ExitCodes.FAILED);
+        assertThat(misspelt.err()).contains("shopapp", "shopweb", "Nothing was changed");
+
+        CliResult first = run("db", "migrate", "--grant-to", "public");
+        assertThat(first.out().lines().limit(4))
+                .satisfiesExactly(
+                        line -> assertThat(line).isEqualTo("created schema tailrace"),
+                        line -> assertThat(line).matches("applied \\d+ migration files"),
+                        line -> assertThat(line).startsWith("created publication"),
+                        line -> assertThat(line).matches("created slot \\w+"));
+        assertThat(first.err()).containsOnlyOnce("max_slot_wal_keep_size");
+        assertThat(run("db", "migrate").err()).doesNotContain("max_slot_wal_keep_size");
+    }
+
+    @Test
+    void failedMigrationNamesWhatItLeavesBehind(Stack stack) throws Exception {
+        configure(stack, 0);
+        stack.execute("""
+                CREATE FUNCTION refuse() RETURNS event_trigger LANGUAGE plpgsql AS $$ BEGIN
+                    IF EXISTS (SELECT FROM pg_replication_slots WHERE database = current_database()) THEN
+                        RAISE 'no grants today';
+                    END IF;
+                END $$;
+                CREATE EVENT TRIGGER refuse ON ddl_command_start WHEN TAG IN ('GRANT') EXECUTE FUNCTION refuse()""");
+
+        CliResult failed = run("db", "migrate", "--grant-to", "postgres");
+        assertThat(failed.exitCode()).isEqualTo(ExitCodes.FAILED);
+        assertThat(failed.err())
+                .contains("no grants today", "migration files in schema tailrace", "publication tailrace_")
+                .contains("slot tailrace_", "keeps WAL", "pg_drop_replication_slot");
+
+        stack.execute("DROP FUNCTION refuse CASCADE");
+        assertThat(run("db", "migrate", "--grant-to", "postgres").exitCode()).isZero();
     }
 
     @Test

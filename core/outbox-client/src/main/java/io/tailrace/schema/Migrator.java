@@ -58,6 +58,7 @@ final class Migrator {
         }
         // The tables alone need no more than an inbox does.
         MigrationPrerequisites.require(connection, tables, captured ? scope : Scope.INBOX, ownership);
+        grants.requireRoles(connection);
         lock.runExclusively(() -> runSteps(grants, captured));
         notes.addAll(MigrationPrerequisites.warnings(connection, tables));
         if (scope == Scope.ALL) {
@@ -77,6 +78,7 @@ final class Migrator {
                         || (!history.orElseThrow().needs(Migration.TABLES)
                                 && Source.read(connection, tables).isPresent()));
         if (withSlot && !installed) {
+            new Grants(grants.stream().map(RoleGrant::role).toList(), List.of()).requireRoles(connection);
             migrate(Grants.NONE);
         } else if (history.isEmpty() || Migration.of(scope).stream().anyMatch(history.get()::needs)) {
             lock.runExclusively(() -> {
