@@ -6,6 +6,7 @@ import io.tailrace.engine.position.WalPosition;
 import io.tailrace.engine.preflight.PreflightCheck;
 import io.tailrace.engine.preflight.PreflightCheck.Problem;
 import io.tailrace.engine.preflight.PreflightResult;
+import io.tailrace.engine.preflight.RecoveryAdvice;
 import io.tailrace.engine.preflight.SourceState;
 import io.tailrace.engine.publish.EngineTopics;
 import io.tailrace.engine.recovery.GapRecovery;
@@ -134,6 +135,6 @@ public final class EngineOperations {
     }
 
     private static List<String> messages(List<Problem> problems) {
-        return problems.stream().map(Problem::text).toList();
+        return RecoveryAdvice.once(problems.stream().map(Problem::text).toList());
     }
 }

@@ -16,6 +16,7 @@ import io.tailrace.engine.preflight.PreflightCheck;
 import io.tailrace.engine.preflight.PreflightCheck.GapKind;
 import io.tailrace.engine.preflight.PreflightCheck.Problem;
 import io.tailrace.engine.preflight.PreflightResult;
+import io.tailrace.engine.preflight.RecoveryAdvice;
 import io.tailrace.engine.preflight.SourceState;
 import io.tailrace.engine.preflight.SourceState.Owner;
 import io.tailrace.engine.publish.BatchListener;
@@ -335,7 +336,7 @@ final class EngineRun {
                 .map(Problem::text)
                 .toList();
         if (!refusals.isEmpty()) {
-            throw new StartRefused(refusals);
+            throw new StartRefused(RecoveryAdvice.once(refusals));
         }
         throw new RetriableStartException(problems.stream().map(Problem::text).collect(Collectors.joining("; ")));
     }

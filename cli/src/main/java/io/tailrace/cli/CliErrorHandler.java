@@ -112,11 +112,7 @@ final class CliErrorHandler implements IExecutionExceptionHandler, IParameterExc
                 return unknownArgumentMessage("option", argument, unmatched.getSuggestions());
             }
             if (!commandLine.getSubcommands().isEmpty()) {
-                List<String> verbs = List.copyOf(commandLine.getSubcommands().keySet());
-                return unknownArgumentMessage(
-                        "verb",
-                        argument,
-                        SpellingSuggestion.of(argument, verbs).stream().toList());
+                return unknownArgumentMessage("verb", argument, similarVerbs(commandLine, argument));
             }
             return "The argument '%s' is one too many for `%s`."
                     .formatted(argument, commandLine.getCommandSpec().qualifiedName());
@@ -128,6 +124,19 @@ final class CliErrorHandler implements IExecutionExceptionHandler, IParameterExc
                         && error.getCause() instanceof CommandLine.TypeConversionException cause
                 ? String.valueOf(cause.getMessage())
                 : message;
+    }
+
+    /** Returns the verbs of that name in the groups, or else the closest spelling. */
+    private static List<String> similarVerbs(CommandLine commandLine, String argument) {
+        List<String> inGroups = commandLine.getSubcommands().values().stream()
+                .filter(group -> group.getSubcommands().containsKey(argument))
+                .map(group -> group.getCommandName() + " " + argument)
+                .distinct()
+                .toList();
+        List<String> verbs = List.copyOf(commandLine.getSubcommands().keySet());
+        return inGroups.isEmpty()
+                ? SpellingSuggestion.of(argument, verbs).stream().toList()
+                : inGroups;
     }
 
     private static String unknownArgumentMessage(String kind, String argument, List<String> suggestions) {

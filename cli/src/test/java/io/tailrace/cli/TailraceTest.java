@@ -225,6 +225,8 @@ class TailraceTest {
         assertThat(CliRunner.tailrace("dlq", "lsit").err())
                 .isEqualTo("There is no verb 'lsit'. Did you mean 'list'?%nRun `tailrace dlq --help` for usage.%n"
                         .formatted());
+        assertThat(CliRunner.tailrace("replay").err())
+                .startsWith("There is no verb 'replay'. Did you mean 'dlq replay'?");
         assertThat(CliRunner.tailrace("dlq", "list", "--limt", "3").err())
                 .startsWith("There is no option '--limt'. Did you mean '--limit'")
                 .hasLineCount(2);

@@ -2,6 +2,8 @@ package io.tailrace.engine.preflight;
 
 import io.tailrace.contract.StartRefused;
 import io.tailrace.postgres.format.Lsn;
+import java.util.ArrayList;
+import java.util.List;
 
 /**
  * Builds the advice for an engine that refuses to start because of a gap in the WAL: the gap's LSN range, the possible
@@ -19,7 +21,24 @@ public final class RecoveryAdvice {
             "\n  Then count the skipped rows: tailrace engine recover --from-table --dry-run,"
                     + " and publish them: tailrace engine recover --from-table";
 
+    private static final String LOSSES =
+            " Possibly lost: rows committed in it that are not in the raw topics, and all actions on"
+                    + "\n  commands (cancel, reschedule, run now, requeue) that were committed in it, which existed only in the WAL";
+
+    private static final String WAYS_OUT = ".\n  " + StartRefused.COPY_ADVICE + ". Otherwise recover." + CHOICES;
+
     private RecoveryAdvice() {}
+
+    /** Leaves the advice for a gap only in the first refusal that has it, because one recovery closes all gaps. */
+    public static List<String> once(List<String> refusals) {
+        List<String> shortened = new ArrayList<>();
+        boolean isGiven = false;
+        for (String refusal : refusals) {
+            shortened.add(isGiven ? refusal.replace(LOSSES + WAYS_OUT, "") : refusal);
+            isGiven |= refusal.contains(LOSSES + WAYS_OUT);
+        }
+        return List.copyOf(shortened);
+    }
 
     /** Advice for a gap between two LSNs of this database. */
     static String forGap(long from, long to) {
@@ -28,7 +47,7 @@ public final class RecoveryAdvice {
 
     /** Advice for a gap that starts on another cluster or timeline. */
     static String forGapSince(String from, long to) {
-        return describeGap(from, to) + ".\n  " + StartRefused.COPY_ADVICE + ". Otherwise recover." + CHOICES;
+        return describeGap(from, to) + WAYS_OUT;
     }
 
     /** Advice for a gap that can be closed only after the publication is repaired. */
@@ -58,8 +77,6 @@ public final class RecoveryAdvice {
     }
 
     private static String describeGap(String from, long to) {
-        return "\n  Gap: from %s to %s. Possibly lost: rows committed in it that are not in the raw topics, and all actions on"
-                        .formatted(from, Lsn.format(to))
-                + "\n  commands (cancel, reschedule, run now, requeue) that were committed in it, which existed only in the WAL";
+        return "\n  Gap: from %s to %s.".formatted(from, Lsn.format(to)) + LOSSES;
     }
 }

@@ -5,6 +5,9 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.filter.Filter;
 import ch.qos.logback.core.spi.FilterReply;
 import io.tailrace.broker.client.PollLimit;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -16,7 +19,8 @@ import java.util.regex.Pattern;
  * previous transaction. A later batch can then overtake the refused one, and gets {@code OUT_OF_ORDER_SEQUENCE_NUMBER}.
  * The producer repeats both in order. A batch that is refused for seconds means trouble, so its warnings pass.
  *
- * <p>It also drops the error with which a consumer reports that it has reached the {@link PollLimit}.
+ * <p>It also drops the error with which a consumer reports that it has reached the {@link PollLimit}. Each client
+ * warns of an unreachable broker about once a second, so only one such warning a minute passes for each address.
  */
 public final class RoutineRetryFilter extends Filter<ILoggingEvent> {
 
@@ -30,9 +34,35 @@ public final class RoutineRetryFilter extends Filter<ILoggingEvent> {
     /** The backoff doubles from 5 ms to 1 s, so these retries take about three seconds. */
     private static final int ROUTINE_RETRIES = 10;
 
+    private static final String NETWORK_CLIENT = "org.apache.kafka.clients.NetworkClient";
+
+    /** Its group is the broker's address. */
+    private static final Pattern UNREACHABLE = Pattern.compile(
+            "(?:Connection to node -?[0-9]+ \\((?=\\S+ could not be established)|Bootstrap broker |Error connecting to node )([^ )]+)");
+
+    private static final Duration UNREACHABLE_INTERVAL = Duration.ofMinutes(1);
+
+    /** For each address that was warned of within the interval, the time of that warning. Guarded by this. */
+    private final Map<String, Long> warnedAtMillis = new HashMap<>();
+
     @Override
     public FilterReply decide(ILoggingEvent event) {
-        return isRoutineRetry(event) || isFullPoll(event) ? FilterReply.DENY : FilterReply.NEUTRAL;
+        return isRoutineRetry(event) || isFullPoll(event) || isRepeatedOutage(event)
+                ? FilterReply.DENY
+                : FilterReply.NEUTRAL;
+    }
+
+    private boolean isRepeatedOutage(ILoggingEvent event) {
+        if (!event.getLevel().equals(Level.WARN) || !event.getLoggerName().equals(NETWORK_CLIENT)) {
+            return false;
+        }
+        Matcher broker = UNREACHABLE.matcher(event.getFormattedMessage());
+        return broker.find() && wasWarnedOf(broker.group(1), event.getTimeStamp());
+    }
+
+    private synchronized boolean wasWarnedOf(String address, long nowMillis) {
+        warnedAtMillis.values().removeIf(millis -> nowMillis - millis >= UNREACHABLE_INTERVAL.toMillis());
+        return warnedAtMillis.putIfAbsent(address, nowMillis) != null;
     }
 
     private static boolean isFullPoll(ILoggingEvent event) {

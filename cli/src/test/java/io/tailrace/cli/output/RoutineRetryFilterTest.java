@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.spi.LoggingEvent;
 import ch.qos.logback.core.spi.FilterReply;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.NetworkClient;
 import org.apache.kafka.clients.consumer.internals.CompletedFetch;
 import org.apache.kafka.clients.producer.internals.Sender;
 import org.junit.jupiter.api.Test;
@@ -25,6 +27,33 @@ class RoutineRetryFilterTest {
         assertThat(decideForConsumer("Tailrace ends a poll after 32 MiB; this is harmless, and the next poll goes on"))
                 .isEqualTo(FilterReply.DENY);
         assertThat(decideForConsumer("ByteArrayDeserializer")).isEqualTo(FilterReply.NEUTRAL);
+    }
+
+    @Test
+    void passesOneWarningAMinuteAboutEachUnreachableBroker() {
+        RoutineRetryFilter filter = new RoutineRetryFilter();
+        String refused = "[%s] Connection to node %d (%s) could not be established. Node may not be available.";
+
+        assertThat(Stream.of(
+                                warning(0, refused.formatted("Producer clientId=a", 1, "kafka-1/10.0.0.1:9092")),
+                                warning(1, refused.formatted("Consumer clientId=b", -1, "kafka-1/10.0.0.1:9092")),
+                                warning(2, refused.formatted("Producer clientId=a", 2, "kafka-2/10.0.0.2:9092")),
+                                warning(3, "[Producer clientId=a] Bootstrap broker kafka-1:9092 (id: -1) disconnected"),
+                                warning(4, "[Producer clientId=a] Error connecting to node kafka-1:9092 (id: 1)"),
+                                warning(5, "[Producer clientId=a] Connection to node 1 failed authentication"),
+                                warning(60, refused.formatted("Producer clientId=a", 1, "kafka-1/10.0.0.1:9092")))
+                        .filter(event -> filter.decide(event) == FilterReply.NEUTRAL)
+                        .map(event -> event.getTimeStamp() / 1000))
+                .containsExactly(0L, 2L, 3L, 5L, 60L);
+    }
+
+    private static LoggingEvent warning(int second, String message) {
+        LoggingEvent event = new LoggingEvent();
+        event.setLevel(Level.WARN);
+        event.setLoggerName(NetworkClient.class.getName());
+        event.setTimeStamp(second * 1000L);
+        event.setMessage(message);
+        return event;
     }
 
     private static FilterReply decideForConsumer(String deserializer) {

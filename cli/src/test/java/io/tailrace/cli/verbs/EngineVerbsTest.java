@@ -20,6 +20,7 @@ import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -88,6 +89,35 @@ class EngineVerbsTest {
         assertThat(runVerb(config, "engine", "recover", "--accept-gap").exitCode())
                 .as("nothing to accept")
                 .isEqualTo(ExitCodes.REFUSED);
+    }
+
+    @Test
+    @Tag("long")
+    void advisesOnceAfterTheTablesWereInstalledAgain(Stack stack) throws Exception {
+        Path config = Files.writeString(directory.resolve("tailrace.yml"), """
+                namespace: %s
+                source: {host: 127.0.0.1, port: %d, database: %s, user: postgres, sslmode: disable}
+                kafka: {bootstrap-servers: "%s"}
+                topics: {partitions: 1, replication: 1}
+                http: {enabled: false}
+                """.formatted(
+                        stack.namespace(), stack.postgres().port(), stack.database(), stack.bootstrapServers()));
+        assertThat(runVerb(config, "db", "migrate").exitCode()).isZero();
+        captureOneRow(stack, config);
+        String slot = "tailrace_" + stack.namespace() + "_" + stack.database();
+        await().ignoreExceptions()
+                .atMost(Duration.ofSeconds(30))
+                .untilAsserted(() -> stack.execute("SELECT pg_drop_replication_slot('" + slot + "')"));
+        stack.execute("DROP PUBLICATION " + slot, "DROP SCHEMA tailrace CASCADE");
+        assertThat(runVerb(config, "db", "migrate").exitCode()).isZero();
+
+        for (String line : List.of("engine check", "run engine")) {
+            CliResult refused = runVerb(config, line.split(" "));
+            assertThat(refused.out() + refused.err())
+                    .contains("the slot was advanced or recreated", "was dropped and recreated")
+                    .containsOnlyOnce("Choose one")
+                    .containsOnlyOnce("Possibly lost");
+        }
     }
 
     @Test

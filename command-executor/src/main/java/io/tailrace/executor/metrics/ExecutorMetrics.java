@@ -64,7 +64,7 @@ public final class ExecutorMetrics extends HandlerMetrics {
         OUTAGE,
         /** The connection was lost. */
         LOST,
-        /** An external run lost its claim, and its result was discarded. */
+        /** An external run has found its lease gone when it stamped its result. */
         FENCED
     }
 

@@ -112,9 +112,11 @@ record ExternalRunner(WorkerContext context, HandlerInvoker invoker, RowStamper 
             batch.backOff(BackoffReason.LOST);
             return;
         }
+        // A stamp is repeated if its commit was in doubt, and then finds no lease although it has committed.
         LOG.warn(
-                "An external handler finished after its row was changed or taken"
-                        + " over by another worker; its result is discarded: rowId={} name={}",
+                "An external handler has finished, but its row no longer has this worker's lease. Either a commit whose"
+                        + " answer was lost has already stored the result, or the row was changed or taken over by"
+                        + " another worker; tailrace trace shows its state: rowId={} name={}",
                 phase.run().claim.id(),
                 SafeText.of(phase.run().claim.name()));
         batch.backOff(BackoffReason.FENCED);

@@ -136,7 +136,7 @@ public final class OutcomeLog {
                     describe(row, stamp),
                     dead.reason(),
                     stamp.attempts(),
-                    SafeText.of(dead.errorDetails().errorClass()),
+                    causeForLog(dead.errorDetails()),
                     HandlerFailure.of(dead.errorDetails()));
         } else if (decision instanceof RowDecision.Wait wait) {
             metrics.recordAttempts(label(row.name()), wait.attemptsUsed());
@@ -147,7 +147,7 @@ public final class OutcomeLog {
                         describe(row, stamp),
                         stamp.attempts(),
                         stamp.waitMillis(),
-                        SafeText.of(errorDetails.errorClass()));
+                        causeForLog(errorDetails));
             }
         }
         if (errorDetails != null && FAILURES.isDebugEnabled() && FAILED_OUTCOMES.contains(decision.outcome())) {
@@ -164,14 +164,20 @@ public final class OutcomeLog {
 
     /** The history stores no messages. All failures of webhooks share their classes, so the status stands in. */
     static String causeForHistory(ErrorDetails error) {
-        Matcher status = HTTP_STATUS.matcher(error.message());
-        boolean isException = error.errorClass().contains(".");
-        if (!isException && status.lookingAt()) {
-            return status.group(1);
-        }
         boolean hasNoAnswer = error.errorClass().equals(FailurePolicy.RETURNED_FAILURE_CLASS)
                 && NO_ANSWER.matcher(error.message()).lookingAt();
-        return hasNoAnswer ? "NoAnswer" : error.rootClass();
+        return httpStatus(error).orElse(hasNoAnswer ? "NoAnswer" : error.rootClass());
+    }
+
+    private static String causeForLog(ErrorDetails error) {
+        return SafeText.of(error.errorClass())
+                + httpStatus(error).map(" (%s)"::formatted).orElse("");
+    }
+
+    private static Optional<String> httpStatus(ErrorDetails error) {
+        Matcher status = HTTP_STATUS.matcher(error.message());
+        boolean isException = error.errorClass().contains(".");
+        return !isException && status.lookingAt() ? Optional.of(status.group(1)) : Optional.empty();
     }
 
     void count(String name, Outcome outcome) {

@@ -18,6 +18,7 @@ import io.tailrace.executor.claim.Stamp;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.metrics.ExecutorMetrics;
 import java.io.IOException;
+import java.util.List;
 import java.util.OptionalInt;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
@@ -28,6 +29,27 @@ class OutcomeLogTest {
     @Test
     void aDeadRowIsAnErrorWithItsContextAndFramesButNoMessage() {
         var error = ErrorDetails.of(new IllegalStateException("secret\n  at secret", new IOException("secret")));
+
+        assertThat(logDeath(error)).singleElement().satisfies(line -> {
+            assertThat(line.getLevel()).isEqualTo(Level.ERROR);
+            assertThat(line.getMDCPropertyMap()).containsEntry("tenant", "north");
+            assertThat(ThrowableProxyUtil.asString(line.getThrowableProxy()))
+                    .contains("IllegalStateException", "OutcomeLogTest.java", "IOException")
+                    .doesNotContain("secret");
+        });
+        assertThat(MDC.get("rowId")).isNull();
+    }
+
+    @Test
+    void aDeadRowOfAWebhookHasItsStatusButNothingOfItsAnswer() {
+        assertThat(logDeath(ErrorDetails.of("Failure", "shop.test returned HTTP 500: secret")))
+                .singleElement()
+                .extracting(ILoggingEvent::getFormattedMessage)
+                .asString()
+                .endsWith("error=Failure (HTTP 500)");
+    }
+
+    private static List<ILoggingEvent> logDeath(ErrorDetails error) {
         var progress =
                 new ClaimedRow.Progress("PENDING", 0, 0, OptionalInt.empty(), null, null, null, null, null, null);
         var row = new ClaimedRow(
@@ -52,15 +74,7 @@ class OutcomeLogTest {
         } finally {
             logger.detachAppender(lines);
         }
-
-        assertThat(lines.list).singleElement().satisfies(line -> {
-            assertThat(line.getLevel()).isEqualTo(Level.ERROR);
-            assertThat(line.getMDCPropertyMap()).containsEntry("tenant", "north");
-            assertThat(ThrowableProxyUtil.asString(line.getThrowableProxy()))
-                    .contains("IllegalStateException", "OutcomeLogTest.java", "IOException")
-                    .doesNotContain("secret");
-        });
-        assertThat(MDC.get("rowId")).isNull();
+        return lines.list;
     }
 
     @Test

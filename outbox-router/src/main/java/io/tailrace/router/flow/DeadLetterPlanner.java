@@ -19,6 +19,7 @@ import io.tailrace.router.output.DeadLetterCause;
 import io.tailrace.router.output.DeadLetterFactory;
 import io.tailrace.router.output.RecordRedactor;
 import java.util.Optional;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -130,15 +131,19 @@ final class DeadLetterPlanner {
             task.metrics.recordDeadLetter(channel, record.text(HeaderName.CE_TYPE), cause.reason());
         }
         Bytes key = record.key();
-        LOG.error(
+        // An executor that gives a row up logs the error, with its cause.
+        BiConsumer<String, Object[]> log = record.is(RecordKind.DEAD) ? LOG::warn : LOG::error;
+        log.accept(
                 "Dead letter: rowId={} key={} reason={} attempts={} name={} stage={} topic={}; the row"
                         + " stays in the dead letter queue until it is replayed or discarded",
-                SafeText.of(rowId),
-                SafeText.of(key == null ? "" : key.utf8()),
-                cause.reason(),
-                cause.attempts(),
-                SafeText.of(record.text(HeaderName.CE_TYPE)),
-                cause.stage(),
-                factory.topic());
+                new Object[] {
+                    SafeText.of(rowId),
+                    SafeText.of(key == null ? "" : key.utf8()),
+                    cause.reason(),
+                    cause.attempts(),
+                    SafeText.of(record.text(HeaderName.CE_TYPE)),
+                    cause.stage(),
+                    factory.topic()
+                });
     }
 }

@@ -24,12 +24,16 @@ public final class SpellingSuggestion {
         Matcher element = LIST_INDEX.matcher(unknown);
         String index = element.find() ? element.group() : "[]";
         String normalized = toKebabCase(element.replaceAll("[]"));
-        // Try in order: a typo, the right key in the wrong section, a loosely similar key.
+        // Try in order: a typo, the right key in the wrong section, a loosely similar key, a longer form such as
+        // username.
         return nearest(normalized, known, path -> 2)
                 .or(() -> known.stream()
                         .filter(path -> lastSegment(path).equals(lastSegment(normalized)))
                         .findFirst())
                 .or(() -> nearest(normalized, known, path -> lastSegment(path).length() / 3))
+                .or(() -> known.stream()
+                        .filter(path -> normalized.matches(Pattern.quote(path) + "-?name"))
+                        .findFirst())
                 .map(path -> path.replace("[]", index));
     }
 

@@ -47,6 +47,8 @@ class ConfigProblemsTest {
         "engine.max_batch_size, engine.max-batch-size",
         "router.poll-interval, engine.poll-interval",
         "nmaespace, namespace",
+        "source.username, source.user",
+        "source.hostname, source.host",
         "executor.retry.max-attempt, executor.retry.max-attempts",
     })
     void suggestsClosestKey(String unknown, String suggestion) {
