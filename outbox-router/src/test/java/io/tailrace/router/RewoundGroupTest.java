@@ -3,6 +3,9 @@ package io.tailrace.router;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import io.tailrace.broker.client.AdminCalls;
 import io.tailrace.broker.client.ClientSettings;
 import io.tailrace.broker.client.KafkaClients;
@@ -17,6 +20,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.RecordsToDelete;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
@@ -27,6 +31,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.LoggerFactory;
 
 /** Gives the router's group an earlier commit again, as a coordinator does that has loaded only a part of its log. */
 @RealParts
@@ -103,7 +108,27 @@ class RewoundGroupTest {
     }
 
     @Test
-    void obeysAnOperatorsReset() {
+    void obeysAnOperatorsResetAndWarnsOnce() {
+        ListAppender<ILoggingEvent> log = new ListAppender<>();
+        log.list = new CopyOnWriteArrayList<>();
+        log.start();
+        Logger logger = (Logger) LoggerFactory.getLogger(OffsetCheckpoint.class);
+        logger.addAppender(log);
+        try {
+            resetAndRoute();
+        } finally {
+            logger.detachAppender(log);
+        }
+
+        assertThat(log.list)
+                .extracting(ILoggingEvent::getFormattedMessage)
+                .filteredOn(line -> line.contains("were reset"))
+                .singleElement()
+                .asString()
+                .contains("a second time", config.topicNames().rawEvents());
+    }
+
+    private void resetAndRoute() {
         route("first");
         Map<TopicPartition, OffsetAndMetadata> reset = committed();
         route("second");

@@ -78,6 +78,13 @@ final class GrowVerb extends Verb.WithOutput {
                 print(size, "nothing, because the namespace has this count", next(stated));
             } else if (dryRun) {
                 List<String> obstacles = growth.obstacles();
+                if (!stated.topics().autoCreate()) {
+                    err().println(
+                                    ("warning: if a tool such as Terraform manages the topics, raise their partitions to %d"
+                                                    + " there first. It may replace a topic that has more than it declares, with the loss"
+                                                    + " of all records")
+                                            .formatted(to));
+                }
                 print(
                         size,
                         "nothing, this is a dry run",

@@ -72,6 +72,7 @@ public record OffsetCheckpoint(TailraceConfig config, String group) {
                 saved.putAll(journal.outputEnds(admin));
             }
             var committed = AdminCalls.committedOffsets(admin, group);
+            warnOfReset(saved, committed);
             if (saved.containsKey(journal.partition()) && saved.keySet().containsAll(committed.keySet())) {
                 // The journal lacks the commits of release 0.1.0.
                 saved.putAll(committed);
@@ -84,6 +85,24 @@ public record OffsetCheckpoint(TailraceConfig config, String group) {
             }
         }
         save(admin, true, stored);
+    }
+
+    /** Kafka's tools commit no metadata. This warns once, because the caller then saves the reset offsets. */
+    private static void warnOfReset(
+            Map<TopicPartition, OffsetAndMetadata> saved, Map<TopicPartition, OffsetAndMetadata> committed) {
+        Set<String> reset = new TreeSet<>();
+        committed.forEach((partition, now) -> {
+            long before = saved.getOrDefault(partition, now).offset();
+            if (now.metadata().isEmpty() && now.offset() < before) {
+                reset.add("%s from %d to %d".formatted(partition, before, now.offset()));
+            }
+        });
+        if (!reset.isEmpty()) {
+            LOG.warn(
+                    "The offsets of the router's group were reset, so the router delivers the rows in between a second"
+                            + " time, and destinations get duplicates: {}",
+                    reset);
+        }
     }
 
     private void save(Admin admin, boolean active, Map<String, String> stored) {

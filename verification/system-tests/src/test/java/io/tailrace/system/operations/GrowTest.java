@@ -238,7 +238,12 @@ class GrowTest {
         pipeline.start(ROUTER);
         awaitIdleRouter();
         pipeline.stop(ROUTER);
-        assertThat(pipeline.run("topics grow --to 4 --dry-run")).contains("run it without --dry-run");
+        assertThat(pipeline.run("topics grow --to 4 --dry-run"))
+                .contains("run it without --dry-run")
+                .doesNotContain("Terraform");
+        assertThat(pipeline.run(
+                        settings -> settings.with("topics.auto-create", "false"), "topics grow --to 4 --dry-run", 0))
+                .contains("Terraform", "to 4 there first");
 
         // An engine starts and stops between the first check and the lock-out.
         assertThatThrownBy(() -> grow(message -> {
