@@ -3,7 +3,6 @@ package io.tailrace.executor;
 import io.tailrace.broker.client.AdminCalls;
 import io.tailrace.broker.topic.OperationsTopic;
 import io.tailrace.broker.topic.RecordedSubscriptions;
-import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.SubscriptionConfig.From;
 import io.tailrace.contract.config.TailraceConfig;
@@ -20,7 +19,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps a subscription's old and new name from handling the same events in silence. It refuses a name that was renamed,
+ * Keeps a subscription's old and new name from handling the same events in silence. It holds back a name that was renamed,
  * and warns if a new subscription may be an old one whose name was changed only in the code. One thread only.
  */
 final class FormerNames {
@@ -30,6 +29,7 @@ final class FormerNames {
     private final TailraceConfig config;
     private final SubscriptionConfig subscription;
     private boolean isCurrent;
+    private boolean hasReportedRename;
     private boolean hasLooked;
 
     FormerNames(TailraceConfig config, SubscriptionConfig subscription) {
@@ -38,19 +38,23 @@ final class FormerNames {
     }
 
     /**
-     * Returns why the subscription must wait, if it must. Half a rename would have it repeat its former name's events.
-     *
-     * @throws StartRefused if the subscription was renamed, and so would repeat what its new name has handled
+     * Returns why the subscription must wait, if it must. An old name would repeat the new name's events, and after half a
+     * rename the new name would repeat those of the old one. A refusal would end the other parts of the process too.
      */
-    Optional<String> unfinishedRename() {
+    Optional<String> reasonToWait() {
         if (isCurrent) {
             return Optional.empty();
         }
         Map<String, String> renames = new OperationsTopic(config).read(OperationsKey.RENAMED.prefix());
         String noted = renames.get(subscription.name());
         if (noted != null) {
-            throw new StartRefused("it was renamed to %s, and would handle events a second time: use the new name"
-                    .formatted(noted.split(" ", 2)[0]));
+            String reason = "it was renamed to %s, and would handle events a second time: use the new name"
+                    .formatted(noted.split(" ", 2)[0]);
+            if (!hasReportedRename) {
+                hasReportedRename = true;
+                LOG.error("Subscription {} does not run, because {}", subscription.name(), reason);
+            }
+            return Optional.of(reason);
         }
         Optional<String> problem = renames.entrySet().stream()
                 .filter(rename -> rename.getValue().equals(subscription.name()))
@@ -90,8 +94,8 @@ final class FormerNames {
     private void warn(String other, String reason) {
         LOG.warn(
                 "Subscription {} is new and begins beside {}, {}. If only the name has changed, it {}, because"
-                        + " 'tailrace subscriptions rename {} {}' was not run first. Remove a subscription that is no longer"
-                        + " needed with 'tailrace subscriptions forget {}'",
+                        + " 'tailrace subscriptions rename {} {}' was not run first. 'tailrace status' counts the"
+                        + " events that {} still has, and says how to remove it",
                 subscription.name(),
                 other,
                 reason,

@@ -117,7 +117,7 @@ final class SubscriptionSource implements ChannelWorkers.RowSource {
     /** Polls for new topics, because a routed topic is created only with its first event. */
     @Override
     public Optional<Duration> refresh(Admin admin) {
-        Optional<String> rename = formerNames.unfinishedRename();
+        Optional<String> rename = formerNames.reasonToWait();
         if (rename.isPresent()) {
             workers.markWaiting(rename.get());
             return Optional.of(ExecutorConsumer.BACKOFF);

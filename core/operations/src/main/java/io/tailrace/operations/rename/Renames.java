@@ -24,6 +24,14 @@ public record Renames(Map<String, String> notes) {
         return notes.getOrDefault(subscription, "").endsWith(DONE);
     }
 
+    /** Says how to retire an old name without losing its events, if the new name has run without a rename. */
+    public static String adviceAfterEarlyStart(String old) {
+        return ("If the new name has already run, run %1$s again until it has caught up and has no pending or dead events."
+                        + " Events that both names handle take effect twice. To remove %1$s, run tailrace subscriptions"
+                        + " forget %1$s, after which its unfinished events are never handled.")
+                .formatted(old);
+    }
+
     /** Names each interrupted rename with its fix. */
     public Stream<String> unfinished() {
         return notes.entrySet().stream()

@@ -9,6 +9,7 @@ import io.tailrace.broker.store.StoredRowPrefix;
 import io.tailrace.broker.topic.OperationsTopic;
 import io.tailrace.broker.topic.RecordedSubscriptions;
 import io.tailrace.broker.topic.TopicCatalog;
+import io.tailrace.broker.topic.TopicDefaults;
 import io.tailrace.broker.topic.TopicProvisioner;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.SubscriptionConfig;
@@ -16,7 +17,6 @@ import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.name.OperationsKey;
 import io.tailrace.contract.route.RoutePattern;
-import io.tailrace.operations.Discovery;
 import io.tailrace.operations.OperatorDatabase;
 import io.tailrace.operations.StoredValues;
 import io.tailrace.operations.lanes.LaneView;
@@ -177,9 +177,8 @@ public final class SubscriptionRenamer {
         }
         if (isKnown(to, admin)) {
             throw new StartRefused(
-                    ("the name %2$s is or was in use, so it cannot take over from %1$s: choose another name."
-                                    + " If %2$s has already replaced %1$s, remove the old one with tailrace subscriptions forget %1$s")
-                            .formatted(from, to));
+                    "the name %s is or was in use, so it cannot take over from %s: choose another name. %s"
+                            .formatted(to, from, Renames.adviceAfterEarlyStart(from)));
         }
     }
 
@@ -251,7 +250,8 @@ public final class SubscriptionRenamer {
     }
 
     private void createTopics(Admin admin) {
-        TailraceConfig fitted = Discovery.RUNNING.complete(config);
+        // The partitions are fitted first, because a failure there must not leave the default count.
+        TailraceConfig fitted = TopicDefaults.fitted(config.with(TopicDefaults.fitPartitions(admin, config)));
         new TopicProvisioner(
                         admin,
                         config.kafka().bootstrapServers(),
