@@ -59,7 +59,7 @@ final class FailureMessages {
     }
 
     static String describe(RuntimeException error, KafkaConfig kafka) {
-        return error instanceof KafkaException ? KafkaErrors.describe(error, kafka) : error.toString();
+        return error instanceof KafkaException ? KafkaErrors.describeAtStart(error, kafka) : error.toString();
     }
 
     static String describe(Optional<Throwable> cause) {

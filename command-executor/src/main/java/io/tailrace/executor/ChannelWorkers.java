@@ -214,7 +214,7 @@ final class ChannelWorkers implements AutoCloseable {
         } catch (KafkaException unreachable) {
             LOG.debug("Failed to refresh the topics of {}; will retry", name, unreachable);
             if (!sourceHealth.isReady()) {
-                String reason = KafkaErrors.describe(unreachable, config.kafka());
+                String reason = KafkaErrors.describeAtStart(unreachable, config.kafka());
                 if (sourceHealth.state() == State.STARTING && name.equals(Topics.COMMANDS)) {
                     LOG.warn("The executor cannot start yet and keeps retrying. {}", reason);
                 }

@@ -4,6 +4,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.tailrace.broker.client.KafkaPropertiesValidator;
 import io.tailrace.broker.client.MarkerBugCheck;
 import io.tailrace.broker.client.MetadataLag;
+import io.tailrace.broker.client.ReplicationCheck;
 import io.tailrace.broker.client.Shared;
 import io.tailrace.broker.client.SharedKafka;
 import io.tailrace.broker.history.HistoryRecorder;
@@ -312,6 +313,7 @@ public final class ExecutorPart implements Part {
         new PartitionCountCheck(admin, config)
                 .ensureTopics(provisioner, catalog.executorTopics(config.subscriptionNames()), List.of());
         MarkerBugCheck.logOnce(admin, config.kafka());
+        ReplicationCheck.logOnce(config.kafka());
         return MetadataLag.outlast(() -> commandTopics.prepare(admin, peers.clientIdSuffix()))
                 .standingBy(peers::standsBy);
     }

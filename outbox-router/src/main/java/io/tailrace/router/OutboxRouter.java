@@ -5,6 +5,7 @@ import io.tailrace.broker.client.FailureKinds;
 import io.tailrace.broker.client.KafkaClients;
 import io.tailrace.broker.client.KafkaErrors;
 import io.tailrace.broker.client.RefusedLogins;
+import io.tailrace.broker.client.ReplicationCheck;
 import io.tailrace.broker.client.Shared;
 import io.tailrace.broker.client.SharedKafka;
 import io.tailrace.broker.history.HistoryRecorder;
@@ -251,7 +252,7 @@ public final class OutboxRouter implements Part {
     private String describe(KafkaException e) {
         return e instanceof StoppingRouters.StillStopping
                 ? String.valueOf(e.getMessage())
-                : KafkaErrors.describe(e, config.kafka());
+                : KafkaErrors.describeAtStart(e, config.kafka());
     }
 
     /** Closes the resources that it opened if it fails, so it can be retried. */
@@ -262,6 +263,7 @@ public final class OutboxRouter implements Part {
             List<TopicSpec> specs = new TopicCatalog(topics, config.topics()).routerTopics(config.subscriptionNames());
             // Also verifies the size limits of the changelog topics: Streams creates those once and never updates them.
             ensureTopics(admin, specs, List.of());
+            ReplicationCheck.logOnce(config.kafka());
             RouterOffsetInitializer firstOffsets = new RouterOffsetInitializer(admin, config);
             firstOffsets.ensureOffsets();
             startComponents(admin, routes, firstOffsets);

@@ -3,6 +3,7 @@ package io.tailrace.engine.publish;
 import io.tailrace.broker.client.ClientSettings;
 import io.tailrace.broker.client.KafkaClients;
 import io.tailrace.broker.client.MarkerBugCheck;
+import io.tailrace.broker.client.ReplicationCheck;
 import io.tailrace.broker.topic.PartitionCountCheck;
 import io.tailrace.broker.topic.RawCompression;
 import io.tailrace.broker.topic.TopicCatalog;
@@ -55,6 +56,7 @@ public record EngineTopics(TailraceConfig config) {
             new PartitionCountCheck(admin, config)
                     .ensureTopics(provisioner, catalog().engineTopics(), List.of());
             MarkerBugCheck.logOnce(admin, config.kafka());
+            ReplicationCheck.logOnce(config.kafka());
             return ids(provisioner::awaitTopicIds);
         }
     }

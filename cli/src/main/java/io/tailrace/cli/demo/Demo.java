@@ -33,6 +33,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.Consumer;
@@ -320,6 +321,7 @@ final class Demo {
                     config.router().routes(),
                     new StatusCollector(config, clock).collect(),
                     source -> List.of(),
+                    Optional.empty(),
                     clock);
             StatusVerdict verdict = StatusVerdict.of(config, readings, clock.instant());
             Stream.concat(Stream.of(verdict.headline()), verdict.others().stream())

@@ -2,6 +2,8 @@ package io.tailrace.cli.verbs;
 
 import io.tailrace.broker.client.ClusterCheck;
 import io.tailrace.broker.client.KafkaPropertiesValidator;
+import io.tailrace.broker.client.ReplicationCheck;
+import io.tailrace.broker.client.ReplicationCheck.TooFewBrokers;
 import io.tailrace.cli.options.ConfigOption;
 import io.tailrace.cli.output.ExitCodes;
 import io.tailrace.cli.output.ResultPrinter.OutputRow;
@@ -21,6 +23,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -79,10 +82,18 @@ public final class ConfigVerbs extends Verb.Group {
                 loadedConfig
                         .eachSource()
                         .forEach(source -> ceSourceWarning(source).ifPresent(warnings::add));
+                Optional<TooFewBrokers> tooFew = Optional.empty();
                 if (!fileOnly) {
                     warnings.addAll(ClusterCheck.warnings(loadedConfig.kafka()));
+                    tooFew = ReplicationCheck.find(loadedConfig.kafka());
+                    tooFew.filter(found -> !found.isCertain()).ifPresent(found -> warnings.add(found.text()));
                 }
                 warnings.forEach(warning -> err().println("warning: " + warning));
+                tooFew.filter(TooFewBrokers::isCertain).ifPresent(found -> {
+                    throw new InvalidConfigException(
+                            file.toString(),
+                            List.of(new Problem("kafka.bootstrap-servers", OptionalInt.empty(), found.text())));
+                });
                 if (output.isJson()) {
                     output.printJson(List.of());
                 } else {

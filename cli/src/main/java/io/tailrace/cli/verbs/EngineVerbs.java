@@ -1,5 +1,7 @@
 package io.tailrace.cli.verbs;
 
+import io.tailrace.broker.client.ReplicationCheck;
+import io.tailrace.broker.client.ReplicationCheck.TooFewBrokers;
 import io.tailrace.broker.topic.TopicDefaults;
 import io.tailrace.cli.options.ServerProbe;
 import io.tailrace.cli.output.ExitCodes;
@@ -47,13 +49,21 @@ public final class EngineVerbs extends Verb.Group {
             List<String> refusals =
                     new ArrayList<>(new EngineOperations(TopicDefaults.fitted(loadedConfig)).refusals());
             refusals.addAll(MovedTableVerbs.problems(loadedConfig.source()));
+            Optional<TooFewBrokers> tooFew = ReplicationCheck.find(loadedConfig.kafka());
+            tooFew.ifPresent(found -> {
+                if (found.isCertain()) {
+                    refusals.add(found.text());
+                } else {
+                    err().println("warning: " + found.text());
+                }
+            });
             if (output.isJson()) {
                 output.printList(
                         refusals.stream()
                                 .map(refusal -> new OutputRow().with("refusal", refusal))
                                 .toList(),
                         "");
-            } else if (refusals.isEmpty()) {
+            } else if (refusals.isEmpty() && tooFew.isEmpty()) {
                 err().println("an engine would start");
             } else {
                 refusals.forEach(refusal -> out().println(ProgramName.inMessage(refusal)));

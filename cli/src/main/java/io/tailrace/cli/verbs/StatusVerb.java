@@ -1,6 +1,9 @@
 package io.tailrace.cli.verbs;
 
 import io.tailrace.broker.client.ClientSettings;
+import io.tailrace.broker.client.ReplicationCheck;
+import io.tailrace.broker.client.ReplicationCheck.TooFewBrokers;
+import io.tailrace.broker.topic.TopicDefaults;
 import io.tailrace.cli.options.MultiSourceOption;
 import io.tailrace.cli.options.ServerProbe;
 import io.tailrace.cli.options.WatchOption;
@@ -68,8 +71,12 @@ public final class StatusVerb extends Verb.WithOutput {
     @Override
     public Integer call() {
         TailraceConfig file = config.read();
-        Optional<String> kafkaProblem = probe(ServerProbe.KAFKA, file, "Kafka");
-        TailraceConfig loadedConfig = kafkaProblem.isEmpty() ? Discovery.RECORDED.tryToComplete(file) : file;
+        Optional<String> unreachable = probe(ServerProbe.KAFKA, file, "Kafka");
+        Optional<TooFewBrokers> tooFew = unreachable.isEmpty() ? ReplicationCheck.find(file.kafka()) : Optional.empty();
+        // Each read of a consumer group would wait for its timeout.
+        Optional<String> kafkaProblem = unreachable.or(
+                () -> tooFew.filter(TooFewBrokers::isCertain).map(any -> "Kafka lacks its internal topics."));
+        TailraceConfig loadedConfig = kafkaProblem.isEmpty() ? complete(file) : file;
 
         TailraceConfig patient = loadedConfig.with(ClientSettings.withPatience(loadedConfig.kafka()));
         Clock clock = Clock.systemUTC();
@@ -85,6 +92,7 @@ public final class StatusVerb extends Verb.WithOutput {
                 patient.router().routes(),
                 report,
                 source -> Objects.requireNonNull(engines.get(source.name())).refusals(),
+                tooFew,
                 clock);
         StatusVerdict verdict = StatusVerdict.of(patient, readings, clock.instant());
         if (output.isJson()) {
@@ -100,6 +108,11 @@ public final class StatusVerb extends Verb.WithOutput {
             problems.forEach(problem -> err().println(problem));
         }
         return problems.isEmpty() && !refused ? ExitCodes.OK : ExitCodes.FAILED;
+    }
+
+    /** If operators create the topics, the verdict prints the command for a missing one, which must fit the cluster. */
+    private static TailraceConfig complete(TailraceConfig file) {
+        return Discovery.RECORDED.tryToComplete(file.topics().autoCreate() ? file : TopicDefaults.fitted(file));
     }
 
     private Optional<String> probe(ServerProbe probe, TailraceConfig loaded, String server) {

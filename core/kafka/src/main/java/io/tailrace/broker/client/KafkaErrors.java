@@ -76,6 +76,15 @@ public final class KafkaErrors {
                 + advice(error, kafka.bootstrapServers(), operation);
     }
 
+    /** Like {@link #describe(Throwable, KafkaConfig)}, and asks a running cluster why a part's start has timed out. */
+    public static String describeAtStart(Throwable error, KafkaConfig kafka) {
+        return FailureKinds.hasCause(error, TimeoutException.class)
+                ? ReplicationCheck.find(kafka)
+                        .map(ReplicationCheck.TooFewBrokers::text)
+                        .orElseGet(() -> describe(error, kafka))
+                : describe(error, kafka);
+    }
+
     /** Returns the fix as a message suffix, for callers without the configuration; empty if no fix is known. */
     public static String advice(Throwable error) {
         return advice(error, "<broker>", ANY_OPERATION);

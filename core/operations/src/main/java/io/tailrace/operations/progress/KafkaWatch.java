@@ -8,6 +8,7 @@ import io.tailrace.contract.Daemons;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.name.TableNames;
 import io.tailrace.operations.OperationFailedException;
 import io.tailrace.operations.OperatorDatabase;
 import io.tailrace.operations.inbound.InboundTopic;
@@ -95,19 +96,28 @@ public final class KafkaWatch implements AutoCloseable {
     /**
      * Returns the subscriptions that have a start in the database, but no running executor.
      *
-     * @param known those to leave out
+     * @param except those to leave out
      */
-    public List<String> abandonedSubscriptions(SourceConfig source, OperatorDatabase database, List<String> known) {
+    public List<IdleSubscription> idleSubscriptions(
+            SourceConfig source, OperatorDatabase database, List<String> except) {
         List<SubscriptionStartTable.Start> starts = database.call("reading the subscriptions' starts", connection -> {
             SubscriptionStartTable table = new SubscriptionStartTable(connection, source.tables());
             return table.isReadable() ? table.read() : List.of();
         });
+        String count = """
+                SELECT count(*) FILTER (WHERE status = 'PENDING'), count(*) FILTER (WHERE status = 'DEAD')
+                  FROM %s WHERE subscription = ? AND status IN ('PENDING', 'DEAD')""".formatted(source.tables().qualified(TableNames.DELIVERY));
         return starts.stream()
                 .map(SubscriptionStartTable.Start::subscription)
                 .distinct()
-                .filter(name -> !known.contains(name))
+                .filter(name -> !except.contains(name))
                 .filter(name -> call(admin ->
                         AdminCalls.isKnownToBeIdle(admin, config.namespace().executorGroup(name, source.name()))))
+                .map(name -> database.one(
+                        "counting rows of subscription " + name,
+                        count,
+                        row -> new IdleSubscription(name, row.getLong(1), row.getLong(2)),
+                        name))
                 .toList();
     }
 

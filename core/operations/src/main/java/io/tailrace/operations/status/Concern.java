@@ -39,6 +39,7 @@ public record Concern(Kind kind, Line title, List<Line> details, String remedy, 
 
     /** The most important comes first, and a cause before its symptoms: a server that is down also stops the parts. */
     public enum Kind {
+        TOO_FEW_BROKERS(Level.CRITICAL),
         SERVER_UNREADABLE(Level.UNKNOWN),
         ENGINE_REFUSED(Level.CRITICAL),
         PART_DOWN(Level.CRITICAL),

@@ -1,6 +1,7 @@
 package io.tailrace.operations.status;
 
 import io.tailrace.broker.client.KafkaClients;
+import io.tailrace.broker.client.ReplicationCheck.TooFewBrokers;
 import io.tailrace.broker.topic.TopicRisks;
 import io.tailrace.contract.config.RoutesConfig;
 import io.tailrace.contract.config.SourceConfig;
@@ -12,6 +13,7 @@ import io.tailrace.operations.deadletter.DeadLetterCatalog;
 import io.tailrace.operations.history.History;
 import io.tailrace.operations.history.HistoryReader;
 import io.tailrace.operations.inbound.InboundTopic;
+import io.tailrace.operations.progress.IdleSubscription;
 import io.tailrace.operations.progress.KafkaProgress;
 import io.tailrace.operations.progress.KafkaWatch;
 import io.tailrace.operations.replay.DeadLetterAdmin;
@@ -44,6 +46,7 @@ public final class DirectReadings implements Readings {
     private final RoutesConfig routes;
     private final StatusReport report;
     private final Function<SourceConfig, List<String>> refusals;
+    private final Optional<TooFewBrokers> tooFewBrokers;
     private final Clock clock;
     private final RowTracer tracer;
     private Reading<KafkaProgress> progress = Reading.pending();
@@ -54,11 +57,13 @@ public final class DirectReadings implements Readings {
             RoutesConfig routes,
             StatusReport report,
             Function<SourceConfig, List<String>> refusals,
+            Optional<TooFewBrokers> tooFewBrokers,
             Clock clock) {
         this.config = config;
         this.routes = routes;
         this.report = report;
         this.refusals = refusals;
+        this.tooFewBrokers = tooFewBrokers;
         this.clock = clock;
         this.tracer = new RowTracer(config, new DeadLetterAdmin(config), OperatorDatabase::new);
     }
@@ -152,10 +157,10 @@ public final class DirectReadings implements Readings {
     }
 
     @Override
-    public Reading<List<String>> abandonedSubscriptions(SourceConfig source) {
+    public Reading<List<IdleSubscription>> idleSubscriptions(SourceConfig source, List<String> except) {
         return fromDatabase(source, () -> {
             try (KafkaWatch watch = new KafkaWatch(config, clock)) {
-                return watch.abandonedSubscriptions(source, new OperatorDatabase(source), config.subscriptionNames());
+                return watch.idleSubscriptions(source, new OperatorDatabase(source), except);
             }
         });
     }
@@ -163,6 +168,11 @@ public final class DirectReadings implements Readings {
     @Override
     public List<String> engineRefusals(SourceConfig source) {
         return refusals.apply(source);
+    }
+
+    @Override
+    public Optional<TooFewBrokers> tooFewBrokers() {
+        return tooFewBrokers;
     }
 
     @Override

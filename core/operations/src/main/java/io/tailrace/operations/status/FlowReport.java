@@ -6,6 +6,7 @@ import io.tailrace.contract.history.Reporter;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.operations.history.Rates;
 import io.tailrace.operations.progress.KafkaProgress;
+import io.tailrace.operations.rename.Renames;
 import io.tailrace.operations.status.Concern.Kind;
 import io.tailrace.operations.status.StatusCollector.SlotState;
 import java.time.Duration;
@@ -101,9 +102,8 @@ public record FlowReport(List<Stage> stages) {
 
     /** Says what to do about a subscription that is not meant to run again. */
     static String ifGone(String subscription) {
-        return (" If you are renaming it, run tailrace subscriptions rename %1$s <new name> before the new name first runs."
-                        + " If you have removed it, run tailrace subscriptions forget %1$s.")
-                .formatted(subscription);
+        return " If you are renaming it, run tailrace subscriptions rename %s <new name> before the new name first runs. %s"
+                .formatted(subscription, Renames.adviceAfterEarlyStart(subscription));
     }
 
     /** A single source is never named. */

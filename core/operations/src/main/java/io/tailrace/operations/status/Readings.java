@@ -1,12 +1,15 @@
 package io.tailrace.operations.status;
 
+import io.tailrace.broker.client.ReplicationCheck.TooFewBrokers;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.operations.command.PendingCommands;
 import io.tailrace.operations.deadletter.DeadLetterCatalog;
 import io.tailrace.operations.inbound.InboundTopic;
+import io.tailrace.operations.progress.IdleSubscription;
 import io.tailrace.operations.trace.WaitingKey;
 import io.tailrace.operations.verify.VerifyRecords;
 import java.util.List;
+import java.util.Optional;
 
 /** All data for a {@link StatusVerdict}. The command line reads it from the servers, and the console from its cache. */
 public interface Readings extends StallReadings {
@@ -34,8 +37,13 @@ public interface Readings extends StallReadings {
         return Reading.of(List.of());
     }
 
-    /** The subscriptions that have run, but are neither in the configuration nor running. */
-    default Reading<List<String>> abandonedSubscriptions(SourceConfig source) {
+    /** The subscriptions that have run, but do not run now. */
+    default Reading<List<IdleSubscription>> idleSubscriptions(SourceConfig source, List<String> except) {
         return Reading.of(List.of());
+    }
+
+    /** Only the command line checks that. The console shows it as the reason for which a part waits. */
+    default Optional<TooFewBrokers> tooFewBrokers() {
+        return Optional.empty();
     }
 }

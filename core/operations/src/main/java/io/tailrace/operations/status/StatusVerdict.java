@@ -1,5 +1,6 @@
 package io.tailrace.operations.status;
 
+import io.tailrace.contract.Plural;
 import io.tailrace.contract.config.InboundConfig;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;
@@ -7,6 +8,7 @@ import io.tailrace.contract.history.Incident;
 import io.tailrace.contract.history.Reporter;
 import io.tailrace.operations.history.History;
 import io.tailrace.operations.inbound.InboundTopic;
+import io.tailrace.operations.progress.IdleSubscription;
 import io.tailrace.operations.progress.KafkaProgress;
 import io.tailrace.operations.status.Concern.Kind;
 import io.tailrace.operations.status.Concern.Line;
@@ -48,6 +50,9 @@ public record StatusVerdict(Concern headline, List<Concern> others, FlowReport f
         List<InboundTopic> inbound = inquiry.checkInbound(readings);
         inquiry.checkRows(readings, flow, now);
         inquiry.checkLosses(readings);
+        readings.tooFewBrokers()
+                .ifPresent(
+                        found -> inquiry.concerns.add(Concern.of(Kind.TOO_FEW_BROKERS, found.title(), found.remedy())));
         inquiry.checkWaits(now);
         return of(inquiry.conclude(), flow, inbound);
     }
@@ -241,12 +246,7 @@ public record StatusVerdict(Concern headline, List<Concern> others, FlowReport f
                     .forEach(problem -> concerns.add(
                             Concern.of(Kind.MOVED_TABLE, "A moved table" + suffix + " needs an operator", problem)));
             if (!unreadableServers.contains(KAFKA)) {
-                take(database(source), "The subscriptions' starts", all.abandonedSubscriptions(source))
-                        .orElse(List.of())
-                        .forEach(name -> concerns.add(Concern.of(
-                                Kind.SUBSCRIPTION_ABANDONED,
-                                "Subscription " + name + suffix + " is neither configured nor running",
-                                "No executor handles its events." + FlowReport.ifGone(name))));
+                checkIdleSubscriptions(all, source, flow);
             }
             take(database(source), "The pending commands", all.commands(source)).ifPresent(scan -> {
                 concerns.addAll(RowConcerns.ofLateCommands(
@@ -257,6 +257,34 @@ public record StatusVerdict(Concern headline, List<Concern> others, FlowReport f
                             .formatted(suffix));
                 }
             });
+        }
+
+        /** The advice for such a subscription includes a verb that cancels its rows, so they are counted beside it. */
+        private void checkIdleSubscriptions(Readings all, SourceConfig source, FlowReport flow) {
+            Map<String, Concern> down = new HashMap<>();
+            flow.stages().stream()
+                    .filter(stage -> stage.state() == FlowReport.State.NOT_RUNNING
+                            && stage.place().source().equals(Optional.of(source)))
+                    .forEach(stage -> stage.concern()
+                            .ifPresent(concern -> down.put(stage.place().channel(), concern)));
+            List<String> others = config.subscriptionNames().stream()
+                    .filter(name -> !down.containsKey(name))
+                    .toList();
+            for (IdleSubscription idle : take(
+                            database(source), "The subscriptions' starts", all.idleSubscriptions(source, others))
+                    .orElse(List.of())) {
+                String rows = "It has %s and %s."
+                        .formatted(Plural.of(idle.pending(), "pending event"), Plural.of(idle.dead(), "dead event"));
+                if (down.containsKey(idle.name())) {
+                    concerns.replaceAll(each -> each.equals(down.get(idle.name())) ? each.adding(rows) : each);
+                } else {
+                    concerns.add(Concern.of(
+                            Kind.SUBSCRIPTION_ABANDONED,
+                            "Subscription %s%s is neither configured nor running"
+                                    .formatted(idle.name(), FlowReport.suffix(config, source)),
+                            "No executor handles its events. " + rows + FlowReport.ifGone(idle.name())));
+                }
+            }
         }
 
         private Holds holds(SourceConfig source) {

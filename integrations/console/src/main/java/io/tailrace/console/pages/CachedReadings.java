@@ -13,6 +13,7 @@ import io.tailrace.operations.deadletter.DeadLetterCatalog;
 import io.tailrace.operations.deadletter.DeadLetterFilter;
 import io.tailrace.operations.history.History;
 import io.tailrace.operations.inbound.InboundTopic;
+import io.tailrace.operations.progress.IdleSubscription;
 import io.tailrace.operations.progress.KafkaProgress;
 import io.tailrace.operations.progress.KafkaWatch;
 import io.tailrace.operations.schedule.ScheduleAdmin;
@@ -127,12 +128,11 @@ record CachedReadings(TailraceConfig config, Backend backend, RowPages rows, Vis
     }
 
     @Override
-    public Reading<List<String>> abandonedSubscriptions(SourceConfig source) {
+    public Reading<List<IdleSubscription>> idleSubscriptions(SourceConfig source, List<String> except) {
         KafkaWatch watch = backend.watch();
         OperatorDatabase database = backend.database(source);
-        List<String> known = config.subscriptionNames();
         return current(backend.fromDatabase(
-                source, List.of("abandoned", known), () -> watch.abandonedSubscriptions(source, database, known)));
+                source, List.of("idle", except), () -> watch.idleSubscriptions(source, database, except)));
     }
 
     /** Static, because a snapshot keeps its read, which must not keep this visit. */

@@ -3,6 +3,7 @@ package io.tailrace.system.disaster;
 import static io.tailrace.system.disaster.DisasterInstallation.awaitUntil;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
@@ -21,6 +22,7 @@ import io.tailrace.system.fixture.TestPipeline;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
@@ -153,9 +155,75 @@ class RenameTest {
         configure("billing");
         try (CommandExecutor old = pipeline.newExecutor(handlers("billing"))) {
             old.start();
-            awaitUntil("the old name is refused", () -> old.health().state() == Health.State.FAILED);
-            assertThat(old.health().detail()).contains("renamed to invoicing");
+            awaitUntil("the old name is held", () -> old.health().detail().contains("renamed to invoicing"));
+            assertThat(old.health().state())
+                    .as("a failed part ends its process")
+                    .isEqualTo(Health.State.WAITING);
         }
+    }
+
+    @Test
+    void renamesOnOneBrokerWithTheDefaults() {
+        pipeline.stop(PipelineStage.EXECUTOR);
+        configure("invoicing");
+
+        assertThat(pipeline.run(settings -> settings.without("topics"), RENAME, 0))
+                .contains("renamed");
+        startExecutor("invoicing");
+    }
+
+    /** With {@code from: latest}, only the old name can still handle the events from before the new name's start. */
+    @Test
+    void followingStatusLosesNothingIfTheNewNameHasStartedFirst() throws Exception {
+        ListAppender<ILoggingEvent> log = new ListAppender<>();
+        log.list = new CopyOnWriteArrayList<>();
+        log.start();
+        Logger all = (Logger) LoggerFactory.getLogger("io.tailrace");
+        all.addAppender(log);
+        try {
+            insert("stopped", 1, ", \"rejectUnless\": \"mended\"");
+            insert("stopped", 2, "");
+            insert("retrying", 1, ", \"unless\": \"mended\"");
+            awaitInbox("status = 'PENDING' AND place IS NOT NULL", 2);
+            awaitUntil(
+                    "the router has logged the dead letter",
+                    () -> log.list.stream()
+                            .anyMatch(line -> line.getFormattedMessage().startsWith("Dead letter: ")));
+        } finally {
+            all.detachAppender(log);
+        }
+        pipeline.stop(PipelineStage.EXECUTOR);
+        insert("unread", 1, "");
+        stack.reader().awaitCount(4, Duration.ofMinutes(1), pipeline.destination("sales"));
+        String counts = "2 pending events and 1 dead event";
+        assertThat(status(0)).contains("Subscription billing is not running", counts);
+        assertThat(log.list)
+                .filteredOn(line -> line.getLevel().equals(Level.ERROR))
+                .hasSize(1);
+
+        pipeline.configure(settings -> only(settings, "invoicing").with("subscriptions.invoicing.from", "latest"));
+        startExecutor("invoicing");
+        insert("both", 1, "");
+        awaitUntil("the new name runs", () -> !app.effectsOf("both").isEmpty());
+        String advice = "run billing again until it has caught up and has no pending or dead events";
+        assertThat(status(0)).contains("neither configured nor running", counts, advice, "take effect twice");
+        assertThat(pipeline.run(RENAME, REFUSED)).contains(advice);
+
+        pipeline.stop(PipelineStage.EXECUTOR);
+        configure("billing");
+        startExecutor("billing");
+        app.switchOn("mended");
+        pipeline.run("dlq replay --channel billing --key stopped");
+        awaitInbox("subscription = 'billing' AND status = 'COMPLETED'", 5);
+        pipeline.stop(PipelineStage.EXECUTOR);
+        configure("invoicing");
+        assertThat(status(0)).contains("0 pending events and 0 dead events");
+        pipeline.run("subscriptions forget billing");
+
+        assertThat(app.effectsOf("stopped")).containsExactly(1, 2);
+        assertThat(app.effectsOf("retrying")).containsExactly(1);
+        assertThat(app.effectsOf("unread")).containsExactly(1);
+        assertThat(app.effectsOf("both")).containsExactly(1, 1);
     }
 
     @Test
