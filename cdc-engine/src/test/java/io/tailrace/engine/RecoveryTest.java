@@ -279,7 +279,20 @@ class RecoveryTest {
         assertThatThrownBy(() -> new EngineOperations(config(stack))
                         .recover(request(RecoveryMode.FROM_TABLE, true), later, line -> {}))
                 .isInstanceOf(StartRefused.class)
-                .hasMessageContaining("--since INSTANT");
+                .satisfies(refusal -> {
+                    Instant advised = Instant.parse(String.valueOf(refusal.getMessage())
+                            .replaceFirst("(?s).*--from-table --since (\\S+).*", "$1"));
+                    RecoveryRequest dryRun =
+                            new RecoveryRequest(RecoveryMode.FROM_TABLE, true, Optional.of(advised), "test", "");
+                    assertThat(new EngineOperations(config(stack))
+                                    .recover(dryRun, later, line -> {})
+                                    .compared()
+                                    .orElseThrow()
+                                    .events()
+                                    .missing())
+                            .as("the advised time includes the row of the open transaction")
+                            .isEqualTo(1);
+                });
         RecoveryReport report = recover(stack, request(RecoveryMode.FROM_TABLE, false));
 
         assertThat(report.publishedEvents()).isEqualTo(1);
@@ -353,7 +366,7 @@ class RecoveryTest {
 
         assertThatThrownBy(() -> recover(stack, request(RecoveryMode.FROM_TABLE, true)))
                 .isInstanceOf(StartRefused.class)
-                .hasMessageContaining("Start an engine", "--since INSTANT");
+                .hasMessageContainingAll("Start an engine", "tailrace engine recover --from-table --since 2");
     }
 
     @Test

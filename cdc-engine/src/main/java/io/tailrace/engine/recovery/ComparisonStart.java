@@ -7,6 +7,7 @@ import io.tailrace.engine.position.WalPosition;
 import io.tailrace.engine.preflight.PreflightResult;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.Comparator;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -23,17 +24,21 @@ final class ComparisonStart {
     /** For gaps that were noticed late, and for positions of release 0.1.0, which do not record open transactions. */
     private static final Duration LOOKBACK_MARGIN = Duration.ofDays(1);
 
-    private static final String BEYOND_RETENTION =
-            "The last position dates from %s, transactions may have been open since %s, and %s keeps records for %d "
-                    + "days. A row of that period without a record may or may not have been published. Choose a limit with "
-                    + "--since INSTANT: the position's time avoids duplicates; one day before the second time also includes the"
-                    + " rows of open transactions";
+    /** A row's insert time may be taken from its id, and then lies up to a second before its insert. */
+    private static final Duration INSERT_TIME_MARGIN = Duration.ofSeconds(2);
 
+    private static final String BEYOND_RETENTION =
+            "The last position dates from %s, and %s keeps records for %d days. A row of that period without a record"
+                    + " may or may not have been published. ";
     private static final String BEFORE_HORIZON =
-            "Topic %s took over at %s, and no engine has yet read all transactions that were open since %s. A row of that"
-                    + " period may or may not have been published before. Start an engine, and let it catch up first. If"
-                    + " none can start, choose a limit with --since INSTANT: the first time avoids duplicates; the second"
-                    + " also includes the rows of open transactions";
+            "Topic %s took over at %s, and no engine has yet read all transactions that were open then. A row of that"
+                    + " period may or may not have been published before. Start an engine if one can start, and let it"
+                    + " catch up first. ";
+    private static final String SAFE_RECOVERY =
+            "The following recovery loses no row of the outbox. It repeats the events that were published between %s and"
+                    + " %s, with the same ce_id. Subscriptions drop those, and other consumers receive them twice. A"
+                    + " later --since can lose rows."
+                    + "\n    tailrace engine recover --from-table --since %1$s --source %3$s";
 
     private final TailraceConfig config;
     private final PreflightResult assessment;
@@ -78,11 +83,11 @@ final class ComparisonStart {
         assessment
                 .lastPosition()
                 .filter(last -> last.resourceIds().rawEvents().equals(limit.rawEvents()))
-                .map(ComparisonStart::openSince)
-                .filter(open -> open.isBefore(limit.time()))
-                .ifPresent(open -> {
+                .filter(last -> openSince(last).isBefore(limit.time()))
+                .ifPresent(last -> {
                     throw new StartRefused(
-                            BEFORE_HORIZON.formatted(config.topicNames().rawEvents(), limit.time(), open));
+                            BEFORE_HORIZON.formatted(config.topicNames().rawEvents(), limit.time())
+                                    + safeRecovery(openSince(last).minus(INSERT_TIME_MARGIN), limit.time()));
                 });
     }
 
@@ -97,13 +102,19 @@ final class ComparisonStart {
         Instant unread = openSince(last).minus(LOOKBACK_MARGIN);
         Duration retention = config.topics().rawRetention();
         if (unread.isBefore(now.minus(retention))) {
-            throw new StartRefused(BEYOND_RETENTION.formatted(
-                    Instant.ofEpochMilli(last.history().readUpToMs()),
-                    openSince(last),
-                    config.topicNames().rawEvents(),
-                    retention.toDays()));
+            Instant readUpTo = Instant.ofEpochMilli(last.history().readUpToMs());
+            throw new StartRefused(
+                    BEYOND_RETENTION.formatted(readUpTo, config.topicNames().rawEvents(), retention.toDays())
+                            + safeRecovery(unread, readUpTo));
         }
         return unread.isBefore(complete.get()) ? Optional.of(unread) : complete;
+    }
+
+    private String safeRecovery(Instant since, Instant publishedUntil) {
+        return SAFE_RECOVERY.formatted(
+                since.truncatedTo(ChronoUnit.SECONDS),
+                publishedUntil,
+                config.source().name());
     }
 
     private static Instant openSince(WalPosition position) {

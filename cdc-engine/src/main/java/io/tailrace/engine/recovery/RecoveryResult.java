@@ -118,7 +118,7 @@ record RecoveryResult(
             if (comparison.events().older() > 0) {
                 notes.add(
                         ("skipped: %s without a record, older than the raw topic's retained records. Such events were probably "
-                                        + "published and have expired%s. To publish them, set an earlier time with --since")
+                                        + "published and have expired%s. An earlier --since publishes them, and repeats those that were published")
                                 .formatted(
                                         Plural.of(comparison.events().older(), "event"),
                                         preflight.topicsMayBeRecreated()
