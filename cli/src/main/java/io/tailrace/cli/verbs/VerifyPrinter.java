@@ -50,9 +50,7 @@ record VerifyPrinter(ResultPrinter output, boolean namesSource, String window) {
         }
         output.printTable(
                 reports.stream()
-                        .flatMap(report -> report.counts().keySet().stream()
-                                .map(channel ->
-                                        withCounts(new OutputRow().with("source", report.source()), report, channel)))
+                        .flatMap(report -> report.counts().keySet().stream().map(channel -> tableRow(report, channel)))
                         .toList(),
                 countsTable(),
                 Integer.MAX_VALUE);
@@ -72,6 +70,14 @@ record VerifyPrinter(ResultPrinter output, boolean namesSource, String window) {
                         "Incomplete: no wrong row was found, but not all could be checked." + share(reports);
                     default -> "Clean: no row is missing or doubled." + unread(reports) + unsearched(reports);
                 });
+    }
+
+    /** A verification that could count nothing has no numbers, because zeros would say that there are no rows. */
+    private static OutputRow tableRow(VerifyReport report, String channel) {
+        OutputRow row = new OutputRow().with("source", report.source());
+        boolean isBlind =
+                report.hasPassingGap() && Stream.of(Verdict.values()).allMatch(each -> report.count(each) == 0);
+        return isBlind ? row.with("channel", channel) : withCounts(row, report, channel);
     }
 
     private Table<OutputRow> countsTable() {
@@ -193,9 +199,9 @@ record VerifyPrinter(ResultPrinter output, boolean namesSource, String window) {
             case NOT_DELIVERED -> new Remedy("""
                     Deliver the events again. They keep their ce_id, and arrive after newer events of their keys. A consumer
                     that had read one before it was lost receives it twice, and so does the other topic of a route with two.""", "tailrace verify " + window + source + " --resend");
-            case NOT_DISPATCHED, NO_DEAD_LETTER ->
-                new Remedy(
-                        "Send the unfinished rows again. Each still takes effect once.", "tailrace reconcile" + source);
+            case NOT_DISPATCHED, NO_DEAD_LETTER -> new Remedy("""
+                    Send the unfinished rows again. Each still takes effect once. A pending event that is still missing afterwards
+                    cannot be sent again: give it up, and free its key, with tailrace commands cancel <id> --channel <subscription>.""", "tailrace reconcile" + source);
             case SKIPPED ->
                 new Remedy(
                         """

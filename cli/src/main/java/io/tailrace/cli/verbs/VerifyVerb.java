@@ -70,7 +70,8 @@ public final class VerifyVerb extends Verb.WithOutput {
             paramLabel = "<time>",
             defaultValue = "1h",
             converter = TimeWindowOptions.TimeConverter.class,
-            description = "Rows inserted, captured or delivered since an instant, a date or an age (default: 1h).")
+            description = "Rows inserted, captured or delivered since an instant, a date or an age (default: 1h). Rows"
+                    + " that wait or are dead are judged whatever their age.")
     private Instant since = Instant.EPOCH;
 
     @Option(
@@ -91,7 +92,7 @@ public final class VerifyVerb extends Verb.WithOutput {
     @Option(
             names = "--scan",
             description = "Scan whole tables for uncaptured rows that no index finds. By default, only 256 MiB"
-                    + " of each table are scanned.")
+                    + " of each table are scanned for them.")
     private boolean scan;
 
     @Option(

@@ -33,6 +33,9 @@ final class EventJudge {
     private static final String NAME_FORMER =
             ". Name the route's former topics with --also-topic, or its present one if it has not changed";
 
+    private static final Outcome IN_ROUTER =
+            Outcome.waiting(CHANNEL, "in the router for a destination, a retry or an earlier row of the same key");
+
     private final Look look;
     private final TopicEvidence topics;
     private final Destinations destinations;
@@ -91,6 +94,17 @@ final class EventJudge {
         }
         windowRows.stream().skip(events.size()).forEach(row -> outcomes.add(judgeUncaptured(row, facts)));
         return outcomes;
+    }
+
+    /** Counts an event that is not in the window, if it still waits in the router or is dead. */
+    Optional<Outcome> judgeOlder(List<Fact> facts) {
+        List<Fact> traces = facts.stream()
+                .filter(fact -> fact.kind() == Kind.TOMBSTONE || fact.committed() < look.until())
+                .toList();
+        if (Fact.first(traces, Kind.STORED).isPresent()) {
+            return Optional.of(IN_ROUTER);
+        }
+        return hasDeadLetter(traces.stream()) ? Optional.of(Outcome.dead(CHANNEL)) : Optional.empty();
     }
 
     /**
@@ -183,8 +197,7 @@ final class EventJudge {
             return Outcome.unread(CHANNEL, unread.get(), event.get(0).time());
         }
         if (Fact.first(event, Kind.STORED).isPresent()) {
-            return Outcome.waiting(
-                    CHANNEL, "in the router for a destination, a retry or an earlier row of the same key");
+            return IN_ROUTER;
         }
         long identity = event.get(0).identity();
         if (hasDeadLetter(all.stream()

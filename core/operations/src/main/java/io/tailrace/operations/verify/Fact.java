@@ -41,6 +41,8 @@ record Fact(
         ROW,
         /** Like {@link #ROW}, for a command that was already completed. */
         COMPLETED_ROW,
+        /** A pending or dead command or inbox row, which is judged whatever its age. */
+        UNFINISHED,
         /** A record of a raw topic. The digest is that of its content. */
         RAW,
         /** Like {@link #RAW}, for a row of a moved table, whose destination record carries no id of ours. */

@@ -34,7 +34,7 @@ final class HandlerJudge {
         this.engineGap = engineGap;
     }
 
-    /** Returns the fact that puts the id into the window for this channel, if any. */
+    /** Returns the fact that puts the id into the window for this channel, or else that of its unfinished row. */
     Optional<Fact> subject(String channel, List<Fact> facts) {
         SubscriptionHistory subscription = topics.subscriptions().get(channel);
         return facts.stream()
@@ -45,7 +45,11 @@ final class HandlerJudge {
                 .findFirst()
                 .or(() -> subscription == null
                         ? Optional.empty()
-                        : removed.find(facts).filter(fact -> look.contains(fact.time()) && subscription.takes(fact)));
+                        : removed.find(facts).filter(fact -> look.contains(fact.time()) && subscription.takes(fact)))
+                .or(() -> facts.stream()
+                        .filter(fact ->
+                                fact.kind() == Kind.UNFINISHED && fact.channel().equals(channel))
+                        .findFirst());
     }
 
     /** Whether the first reading of the table has settled the id. That is so for nearly all commands. */
@@ -63,12 +67,19 @@ final class HandlerJudge {
                 facts.stream().filter(fact -> fact.channel().equals(channel)).toList();
         SubscriptionHistory subscription = topics.subscriptions().get(channel);
         if (row == null) {
-            return subscription == null
+            return subscription == null || subject.kind() == Kind.UNFINISHED
                     ? Outcome.noted(channel, Verdict.DISCARDED, "no longer in the table")
                     : judgeWithoutRow(channel, subject, facts, subscription);
         }
         Optional<Fact> unread = Fact.first(own, Kind.UNREAD)
-                .or(() -> subscription == null ? Optional.empty() : unreadCopy(channel, subject, facts));
+                .or(() -> subscription == null ? Optional.empty() : unreadCopy(channel, subject, facts))
+                // A recovery has published the event again, and it has yet to pass the router.
+                .or(() -> facts.stream()
+                        .filter(fact -> subject.kind() == Kind.UNFINISHED
+                                && subscription != null
+                                && fact.kind() == Kind.UNREAD
+                                && fact.channel().equals(Topics.EVENTS))
+                        .findFirst());
         return switch (row.status()) {
             case "COMPLETED" ->
                 subscription != null && isIdReused(facts, subscription)
@@ -81,6 +92,8 @@ final class HandlerJudge {
             case "DEAD" ->
                 row.isAnnounced()
                                 && unread.isEmpty()
+                                // A replay has taken the dead letter, and waits for its turn.
+                                && Fact.first(own, Kind.STORED).isEmpty()
                                 && Fact.first(own, Kind.DEAD_LETTER).isEmpty()
                         ? missing(channel, subject, row, Fault.NO_DEAD_LETTER, "is dead, but has no dead letter")
                         : Outcome.dead(channel);
@@ -199,7 +212,7 @@ final class HandlerJudge {
 
     /** A group without an offset for a partition has not begun to read it, or reads the event in another topic. */
     private Optional<Fact> unreadCopy(String channel, Fact subject, List<Fact> facts) {
-        if (!subject.isCopy()) {
+        if (!subject.isCopy() && subject.kind() != Kind.UNFINISHED) {
             return Optional.of(subject).filter(any -> !removed.isPassed(channel, subject));
         }
         return facts.stream()

@@ -1,9 +1,11 @@
 package io.tailrace.operations.verify;
 
 import io.tailrace.contract.name.RowName;
+import io.tailrace.contract.name.Topics;
 import io.tailrace.operations.verify.Survey.Slice;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.OptionalInt;
@@ -34,6 +36,9 @@ final class Look implements AutoCloseable {
     /** The names of a window are few, unless a fault makes them up. */
     private static final int MAX_CACHED_NAMES = 4_096;
 
+    private static final Set<Fact.Kind> STATE =
+            EnumSet.of(Fact.Kind.UNREAD, Fact.Kind.STORED, Fact.Kind.DEAD_LETTER, Fact.Kind.TOMBSTONE);
+
     private final long since;
     private final long until;
     private final Stage stage;
@@ -44,6 +49,8 @@ final class Look implements AutoCloseable {
     private final Map<String, Integer> suffixVersions = new HashMap<>();
     private @Nullable Survey survey;
     private Slice slice = Slice.ALL;
+    private boolean takesUnfinished;
+    private boolean hasOlderRows;
 
     private Look(Stage stage, long since, long until, Duration margin, Predicate<UUID> ids, boolean hasInboxSuspects) {
         this.stage = stage;
@@ -104,7 +111,34 @@ final class Look implements AutoCloseable {
 
     /** A later copy of an event brings its inbox row into the window, which may have waited or been dead for long. */
     long readInboxStateFrom() {
-        return hasInboxSuspects ? 0 : readFrom();
+        return hasInboxSuspects ? 0 : readStateFrom();
+    }
+
+    /** Extends this look to the rows that wait or are dead, whatever their age. */
+    void takeUnfinished() {
+        takesUnfinished = true;
+    }
+
+    boolean takesUnfinished() {
+        return takesUnfinished;
+    }
+
+    /** From when on to read the topics that hold waiting and dead rows. */
+    long readStateFrom() {
+        return takesUnfinished ? 0 : readFrom();
+    }
+
+    /** Whether a table has an unfinished row from before the window. */
+    boolean hasOlderRows() {
+        return hasOlderRows;
+    }
+
+    /** Whether only {@link #takeUnfinished} has brought this fact about an event. It may be of an earlier event with the id. */
+    boolean isOlderEvent(Fact fact) {
+        return takesUnfinished
+                && fact.time() < readFrom()
+                && fact.channel().equals(Topics.EVENTS)
+                && STATE.contains(fact.kind());
     }
 
     boolean contains(long time) {
@@ -150,6 +184,7 @@ final class Look implements AutoCloseable {
     }
 
     void add(Fact fact) {
+        hasOlderRows |= fact.kind() == Fact.Kind.UNFINISHED && fact.time() < since;
         if (survey != null && stage == Stage.SURVEY) {
             survey.count(fact.id());
         } else if (includes(fact.id())) {

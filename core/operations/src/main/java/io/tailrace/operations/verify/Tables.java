@@ -16,6 +16,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
@@ -301,12 +302,12 @@ final class Tables {
                 .get(0);
     }
 
-    private interface PageVisitor {
+    interface PageVisitor {
         void visit(String condition) throws SQLException;
     }
 
     /** Visits the table in ranges of pages. Of a larger table it takes the last pages, where new rows are until vacuum frees others. */
-    private boolean scan(String table, long maxBytes, PageVisitor visitor) throws SQLException {
+    boolean scan(String table, long maxBytes, PageVisitor visitor) throws SQLException {
         Size size = size(table);
         long end = size.largestPartition();
         // A range covers the same pages of every partition.
@@ -380,12 +381,16 @@ final class Tables {
         return TimeIds.before(Instant.ofEpochMilli(millis));
     }
 
-    <T> List<T> queryByIds(String sql, Sql.RowMapper<T> mapper, Collection<UUID> ids) throws SQLException {
+    /** @param first the parameters that come before the ids */
+    <T> List<T> queryByIds(String sql, Sql.RowMapper<T> mapper, Collection<UUID> ids, Object... first)
+            throws SQLException {
         List<UUID> all = List.copyOf(ids);
         List<T> rows = new ArrayList<>();
         for (int from = 0; from < all.size(); from += ROWS_PER_STATEMENT) {
             List<UUID> batch = all.subList(from, Math.min(all.size(), from + ROWS_PER_STATEMENT));
-            rows.addAll(query(sql, mapper, Sql.array(connection, "uuid", batch, id -> id)));
+            Object[] parameters = Arrays.copyOf(first, first.length + 1);
+            parameters[first.length] = Sql.array(connection, "uuid", batch, id -> id);
+            rows.addAll(query(sql, mapper, parameters));
         }
         return rows;
     }

@@ -104,13 +104,16 @@ final class TopicEvidence {
         handled.forEach(channel -> finishedByExecutors.put(channel, readOffsets(channel)));
         beforeTopics.accept(TopicOrder.of(config, destinations));
 
+        if (look.hasOlderRows()) {
+            readUnreadBeforeWindow(routed);
+        }
         readRaw(rawEvents, Topics.EVENTS, routed);
         if (coverageOf(rawEvents).exists() && blindSpot(Topics.EVENTS).isEmpty()) {
             deletedRaw.setLogStarts(reader.logStarts(rawEvents));
         }
         readRaw(topics.rawCommands(), Topics.COMMANDS, routed);
         readStore(StoredRowPrefix.changelog(config.namespace()), look.readInboxStateFrom(), this::waitingRow);
-        readStore(TopicOrder.dueChangelog(config), look.readFrom(), this::scheduledCommand);
+        readStore(TopicOrder.dueChangelog(config), look.readStateFrom(), this::scheduledCommand);
         config.channels().forEach(this::readDeadLetters);
         config.channels().forEach(channel -> readUnread(topics.retry(channel), channel, routed));
         readUnread(topics.commands(), Topics.COMMANDS, finishedBy(Topics.COMMANDS));
@@ -252,7 +255,7 @@ final class TopicEvidence {
     }
 
     private void readDeadLetters(String channel) {
-        long from = histories.containsKey(channel) ? look.readInboxStateFrom() : look.readFrom();
+        long from = histories.containsKey(channel) ? look.readInboxStateFrom() : look.readStateFrom();
         read(new Range(topics.deadLetters(channel), from, Map.of(), false), List.of(channel), record -> {
             Headers headers = KafkaHeaders.fromKafka(record.headers());
             if (record.value() != null) {
@@ -264,12 +267,34 @@ final class TopicEvidence {
     }
 
     private void readUnread(String topic, String channel, Map<TopicPartition, Long> finished) {
-        read(new Range(topic, look.readFrom(), finished, false), List.of(channel), record -> {
+        read(new Range(topic, look.readStateFrom(), finished, false), List.of(channel), record -> {
             Headers headers = KafkaHeaders.fromKafka(record.headers());
             // The other records of the events' retry topic are notices, which deliver nothing.
             if (!channel.equals(Topics.EVENTS)
                     || headers.kind().filter(RecordKind.REPLAY::equals).isPresent()) {
                 fact(Kind.UNREAD, channel, record, headers).ifPresent(look::add);
+            }
+        });
+    }
+
+    /** After a long outage, an old row's record may lie in a topic that is otherwise read only for the window. */
+    private void readUnreadBeforeWindow(Map<TopicPartition, Long> routed) {
+        readUnreadBeforeWindow(topics.rawCommands(), Topics.COMMANDS, routed);
+        for (String channel : histories.keySet()) {
+            finishedBy(channel).keySet().stream()
+                    .map(TopicPartition::topic)
+                    .distinct()
+                    .filter(topic -> !topic.equals(topics.redelivery(channel)))
+                    .forEach(topic -> readUnreadBeforeWindow(topic, channel, finishedBy(channel)));
+        }
+    }
+
+    private void readUnreadBeforeWindow(String topic, String channel, Map<TopicPartition, Long> finished) {
+        read(new Range(topic, 0, finished, false), List.of(channel), record -> {
+            if (record.timestamp() < look.readFrom()) {
+                Headers headers = KafkaHeaders.fromKafka(record.headers());
+                fact(Kind.UNREAD, headers.text(HeaderName.SUBSCRIPTION).orElse(channel), record, headers)
+                        .ifPresent(look::add);
             }
         });
     }
@@ -285,7 +310,7 @@ final class TopicEvidence {
             if (key.startsWith(accepted)) {
                 String[] parts = key.substring(accepted.length()).split("/", 2);
                 OperatorDatabase.parseUuid(parts[0])
-                        .filter(id -> record.timestamp() >= look.readFrom())
+                        .filter(id -> record.timestamp() >= look.readStateFrom())
                         .ifPresent(id -> look.add(Fact.of(
                                 id, Kind.ACCEPTED, Topics.EVENTS, parts[parts.length - 1], record.timestamp())));
             } else if (key.startsWith(RecordedDestinations.PREFIX)) {

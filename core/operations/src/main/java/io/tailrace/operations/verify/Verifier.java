@@ -40,8 +40,8 @@ import org.apache.kafka.common.errors.AuthorizationException;
 import org.apache.kafka.common.errors.InterruptException;
 
 /**
- * Accounts for each row that one source inserted, captured or delivered in a time window. It changes nothing, and the
- * parts may run, lag or be down meanwhile.
+ * Accounts for each row that one source inserted, captured or delivered in a time window, and for the older rows that
+ * wait or are dead. It changes nothing, and the parts may run, lag or be down meanwhile.
  *
  * <p>A row is missing only if the responsible part has provably passed it, and two looks find it nowhere. Its age never
  * decides. Each look reads the tables, then the topics, then the state of commands and inbox rows. Not thread-safe.
@@ -63,6 +63,7 @@ public final class Verifier {
     private final InstantSource clock;
     private final Progress progress;
     private final Pace pace;
+    private final boolean takesUnfinished;
     private final Supplier<Optional<String>> engineRefusal;
 
     /** Creates a verifier that knows no refusals, and so waits for any engine that is behind. */
@@ -80,16 +81,17 @@ public final class Verifier {
             InstantSource clock,
             Consumer<String> progress,
             Supplier<Optional<String>> engineRefusal) {
-        this(config, clock, progress, engineRefusal, new Pace(Duration.ZERO), new StopSignal());
+        this(config, clock, progress, engineRefusal, new Pace(Duration.ZERO), new StopSignal(), true);
     }
 
     /**
-     * Creates a verifier for one run in the background, which pauses between small steps.
+     * Creates a verifier for one run in the background, which pauses between small steps. It keeps to the window, so that
+     * its work is bounded; upkeep finds older rows when they are overdue.
      *
      * @param stop ends a pause, and with it the run
      */
     public Verifier(TailraceConfig config, InstantSource clock, Consumer<String> progress, Pace pace, StopSignal stop) {
-        this(config, clock, progress, Optional::empty, pace, stop);
+        this(config, clock, progress, Optional::empty, pace, stop, false);
     }
 
     private Verifier(
@@ -98,8 +100,10 @@ public final class Verifier {
             Consumer<String> progress,
             Supplier<Optional<String>> engineRefusal,
             Pace pace,
-            StopSignal stop) {
+            StopSignal stop,
+            boolean takesUnfinished) {
         this.pace = pace;
+        this.takesUnfinished = takesUnfinished;
         this.engineRefusal = engineRefusal;
         this.config = config;
         this.database = new OperatorDatabase(config.source());
@@ -240,6 +244,9 @@ public final class Verifier {
                         "only the last %d MiB of the command table were searched for commands that the engine did not capture, because it has ids that are not ordered by time, or lacks the index of db migrate --lean-tables. Upkeep dispatches any others once they are 15 minutes overdue; --scan finds them now"
                                 .formatted(request.scanBytes() >> 20));
             }
+            if (takesUnfinished) {
+                new UnfinishedRows(tables, config, look).addAll(tally);
+            }
             tables.movedTableProblems().forEach(problem -> tally.add(new Gap(problem, true)));
             for (String topic : tables.refusedTopics()) {
                 String text = "the events of topic %s are not received, because it is refused. See: tailrace status";
@@ -267,7 +274,13 @@ public final class Verifier {
             Look look, VerifyRequest request, WindowReader reader, Optional<Gap> engineGap, Tally tally) {
         Destinations destinations = new Destinations(config, request);
         progress.stage("taking another look at " + Plural.of(tally.suspects().size(), "id"));
-        withTables(tables -> tables.readById(look, tally.suspects())).forEach(row -> addRow(row, look, destinations));
+        withTables(tables -> {
+                    if (takesUnfinished) {
+                        new UnfinishedRows(tables, config, look).add(tally.suspects());
+                    }
+                    return tables.readById(look, tally.suspects());
+                })
+                .forEach(row -> addRow(row, look, destinations));
         judge(look, reader, destinations, engineGap, tally);
     }
 
@@ -299,7 +312,7 @@ public final class Verifier {
         return withTables(tables -> {
             look.drain(facts -> {
                 Map<UUID, List<Fact>> byId = facts.stream().collect(Collectors.groupingBy(Fact::id));
-                judgeBatch(byId, StoredPayload.read(tables, facts), tables, events, handlers)
+                judgeBatch(look, byId, StoredPayload.read(tables, facts), tables, events, handlers)
                         .forEach((id, outcomes) ->
                                 tally.add(look, id, outcomes, accepted(byId.getOrDefault(id, List.of()))));
                 judged.add(byId.size());
@@ -331,20 +344,26 @@ public final class Verifier {
     }
 
     private Map<UUID, List<Outcome>> judgeBatch(
-            Map<UUID, List<Fact>> byId,
+            Look look,
+            Map<UUID, List<Fact>> all,
             Map<UUID, StoredPayload> payloads,
             Tables tables,
             EventJudge events,
             HandlerJudge handlers)
             throws SQLException {
         Map<UUID, List<Outcome>> outcomes = new HashMap<>();
-        byId.forEach((id, facts) -> outcomes.put(
-                id,
-                new ArrayList<>(events.judge(
-                        facts.stream()
-                                .filter(fact -> fact.channel().equals(Topics.EVENTS))
-                                .toList(),
-                        Optional.ofNullable(payloads.get(id))))));
+        Map<UUID, List<Fact>> byId = new HashMap<>();
+        all.forEach((id, facts) -> {
+            List<Fact> recent =
+                    facts.stream().filter(fact -> !look.isOlderEvent(fact)).toList();
+            List<Outcome> found =
+                    new ArrayList<>(events.judge(ofEvents(recent), Optional.ofNullable(payloads.get(id))));
+            if (found.isEmpty() && look.takesUnfinished()) {
+                events.judgeOlder(ofEvents(facts)).ifPresent(found::add);
+            }
+            byId.put(id, recent);
+            outcomes.put(id, found);
+        });
         for (String channel : config.channels()) {
             if (!channel.equals(Topics.EVENTS)) {
                 Map<UUID, Fact> subjects = new HashMap<>();
@@ -358,6 +377,12 @@ public final class Verifier {
             }
         }
         return outcomes;
+    }
+
+    private static List<Fact> ofEvents(List<Fact> facts) {
+        return facts.stream()
+                .filter(fact -> fact.channel().equals(Topics.EVENTS))
+                .toList();
     }
 
     private static Set<String> accepted(List<Fact> facts) {

@@ -55,7 +55,7 @@ class VerifyHistoryTest {
             for (String rename : List.of("event_insert_time RENAME TO absent", "absent RENAME TO event_insert_time")) {
                 stack.execute("ALTER VIEW tailrace." + rename);
                 VerifyReport later = pipeline.report(start.plus(Duration.ofHours(2)), Duration.ofHours(3));
-                assertThat(counts(later, Topics.EVENTS)).isEqualTo(Map.of(UNKNOWN, 1L));
+                assertThat(counts(later, Topics.EVENTS)).isEqualTo(Map.of(UNKNOWN, 1L, DEAD, 1L));
                 assertThat(later.summary()).contains("insert time was not recorded");
             }
 

@@ -1,0 +1,111 @@
+package io.tailrace.operations.verify;
+
+import io.tailrace.contract.Plural;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.name.TableNames;
+import io.tailrace.contract.name.Topics;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.util.Collection;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.UUID;
+
+/**
+ * Adds the pending and dead rows to a look. The window misses those that are older, and the inbox rows whose events went to
+ * an earlier cluster. Not thread-safe.
+ */
+final class UnfinishedRows {
+
+    private static final String COMMANDS = """
+            SELECT r.id, '%s', r.command_name, r.ordering_key, date_part('epoch', r.created_at) FROM %s r
+            WHERE r.status IN ('PENDING', 'DEAD') AND date_part('epoch', r.created_at) * 1000 < %s""";
+
+    /** A row without a place has not been reported to the router, and its event is still unread. */
+    private static final String INBOX = """
+            SELECT r.event_id, r.subscription, r.event_name, r.ordering_key, date_part('epoch', r.created_at) FROM %s r
+            WHERE r.status IN ('PENDING', 'DEAD') AND r.place IS NOT NULL AND date_part('epoch', r.created_at) * 1000 < %s
+              AND r.source = ?""";
+
+    private final Tables tables;
+    private final TailraceConfig config;
+    private final Look look;
+    private final String commandTable;
+    private final String inboxTable;
+
+    UnfinishedRows(Tables tables, TailraceConfig config, Look look) {
+        TableNames names = config.source().tables();
+        this.tables = tables;
+        this.config = config;
+        this.look = look;
+        this.commandTable = names.qualified(names.internalCommand());
+        this.inboxTable = names.qualified(TableNames.DELIVERY);
+    }
+
+    /** Reads both tables whole, because no index has all such rows. */
+    void addAll(Tally tally) throws SQLException {
+        look.takeUnfinished();
+        tables.scan(
+                commandTable,
+                Long.MAX_VALUE,
+                range -> tables.query(commands() + range, this::toFact).forEach(look::add));
+        Set<String> known = Set.copyOf(config.subscriptionNames());
+        Map<String, Long> others = new TreeMap<>();
+        tables.scan(inboxTable, Long.MAX_VALUE, range -> {
+            for (Fact row : tables.query(inbox() + range, this::toFact, config.ceSource())) {
+                if (known.contains(row.channel())) {
+                    look.add(row);
+                } else {
+                    others.merge(row.channel(), 1L, Long::sum);
+                }
+            }
+        });
+        others.forEach((name, rows) -> tally.remark(
+                "not judged, because this configuration lacks the subscription: %s of %s. See: tailrace status"
+                        .formatted(Plural.of(rows, "pending or dead row"), name)));
+    }
+
+    void add(Collection<UUID> ids) throws SQLException {
+        look.takeUnfinished();
+        tables.queryByIds(commands() + " AND r.id = ANY (?)", this::toFact, ids).forEach(look::add);
+        for (String subscription : config.subscriptionNames()) {
+            tables.queryByIds(
+                            inbox() + " AND r.subscription = ? AND r.event_id = ANY (?)",
+                            this::toFact,
+                            ids,
+                            config.ceSource(),
+                            subscription)
+                    .forEach(look::add);
+        }
+    }
+
+    /** The window has the newer commands. */
+    private String commands() {
+        return COMMANDS.formatted(Topics.COMMANDS, commandTable, look.since());
+    }
+
+    private String inbox() {
+        return INBOX.formatted(inboxTable, look.until());
+    }
+
+    private Fact toFact(ResultSet row) throws SQLException {
+        long created = Math.max(0, (long) (row.getDouble(5) * 1000));
+        return new Fact(
+                row.getObject(1, UUID.class),
+                Fact.Kind.UNFINISHED,
+                row.getString(2),
+                Objects.requireNonNullElse(row.getString(3), ""),
+                1,
+                look.printable(Objects.requireNonNullElse(row.getString(4), "")),
+                Fact.ANY,
+                "",
+                -1,
+                -1,
+                created,
+                created,
+                0,
+                0);
+    }
+}
