@@ -381,7 +381,7 @@ public final class StatusVerb extends Verb.WithOutput {
                 report.commands()
                         .value()
                         .map(counts -> counts.ready() + counts.count(RowState.RUNNING))
-                        .orElse(0L));
+                        .orElse(null));
         json.with("commands", commands);
         List<OutputRow> pauses = new ArrayList<>();
         report.pauses()

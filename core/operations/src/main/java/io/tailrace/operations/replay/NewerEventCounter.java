@@ -8,9 +8,11 @@ import io.tailrace.broker.read.ScanLimit;
 import io.tailrace.broker.read.TopicScanner;
 import io.tailrace.broker.store.LaneKey;
 import io.tailrace.broker.store.StoredRowPrefix;
+import io.tailrace.broker.topic.Horizon;
 import io.tailrace.broker.topic.KeyPartitions;
 import io.tailrace.broker.topic.PartitionHistory;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.header.CommitTime;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.name.Topics;
@@ -85,7 +87,21 @@ final class NewerEventCounter {
             for (List<DeadLetter> group : byPartitions.values()) {
                 newer.putAll(count(scanner, history, group, routerOffsets, deadLetterIds, limit));
             }
+            markMoved(keyed, newer);
             return newer;
+        }
+    }
+
+    /** The events that followed a dead letter before a move are in the earlier raw topic. */
+    private void markMoved(List<DeadLetter> letters, Map<String, NewerCount> newer) {
+        for (TailraceConfig source : config.eachSource()) {
+            Horizon.read(source)
+                    .ifPresent(horizon -> letters.stream()
+                            .filter(letter -> letter.source().equals(source.ceSource()))
+                            .filter(letter -> CommitTime.of(letter.headers()).orElse(Long.MAX_VALUE)
+                                    < horizon.time().toEpochMilli())
+                            .forEach(letter -> newer.computeIfPresent(
+                                    letter.key(), (key, count) -> new NewerCount(count.rows(), false))));
         }
     }
 

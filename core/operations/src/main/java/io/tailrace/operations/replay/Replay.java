@@ -124,7 +124,8 @@ public final class Replay {
     /**
      * The number of newer rows of a key that were delivered while an older row was a dead letter.
      *
-     * @param isComplete false if the count is a lower bound, because raw records have expired or the scan timed out
+     * @param isComplete false if the count is a lower bound, because raw records have expired or stayed on an earlier
+     *     cluster, or the scan timed out
      */
     public record NewerCount(long rows, boolean isComplete) {
 
