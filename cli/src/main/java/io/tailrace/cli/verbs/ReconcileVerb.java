@@ -3,6 +3,7 @@ package io.tailrace.cli.verbs;
 import io.tailrace.broker.offsets.TopicLosses;
 import io.tailrace.cli.options.ServerProbe;
 import io.tailrace.cli.output.ExitCodes;
+import io.tailrace.cli.output.ProgramName;
 import io.tailrace.cli.output.ResultPrinter.OutputRow;
 import io.tailrace.cli.output.UsageError;
 import io.tailrace.contract.config.SubscriptionConfig;
@@ -36,9 +37,13 @@ import picocli.CommandLine.Option;
             "  dead           their dead letters are written again",
             "  unhandled      events since --since that had no inbox row; sent",
             "  not in outbox  the same, but lost by the database or written by emit; not sent",
-            "  unreadable     events whose payload is gone or violates its contract; not sent"
+            "  unreadable     events whose payload is not found or violates its contract; left as they are"
         })
 public final class ReconcileVerb extends Verb.OnOneSource {
+
+    private static final String UNREADABLE =
+            "unreadable: the router or a dead letter may still have these events. If tailrace"
+                    + " verify reports a pending one as missing, give it up with: tailrace commands cancel <id> --channel %s%s";
 
     @Option(
             names = "--since",
@@ -91,7 +96,14 @@ public final class ReconcileVerb extends Verb.OnOneSource {
             log.complete();
         }
 
-        output.printList(counts.stream().map(ReconcileVerb::row).toList(), "");
+        output.printList(counts.stream().map(this::row).toList(), "");
+        counts.stream()
+                .filter(each -> each.unreadable() > 0)
+                .forEach(each -> err().println(ProgramName.inMessage(UNREADABLE.formatted(
+                        each.channel(),
+                        config.hasSeveralSources()
+                                ? " --source " + loadedConfig.source().name()
+                                : ""))));
         Optional.ofNullable(since).ifPresent(start -> warnIfBeforeHorizon(loadedConfig, start));
         if (since == null && !loadedConfig.subscriptions().isEmpty()) {
             err().println("if the database lost commits, add --since to find the events whose handling it lost");
@@ -110,13 +122,15 @@ public final class ReconcileVerb extends Verb.OnOneSource {
                         .formatted(name, config.subscriptionNames())));
     }
 
-    private static OutputRow row(Reconciliation.Counts counts) {
+    /** Without {@code --since}, nobody has looked for events that lack an inbox row. JSON keeps its numbers for scripts. */
+    private OutputRow row(Reconciliation.Counts counts) {
+        boolean hasNumbers = since != null || output.isJson();
         return new OutputRow()
                 .with("channel", counts.channel())
                 .with("pending", counts.pending())
                 .with("dead", counts.dead())
-                .with("unhandled", counts.unhandled())
-                .with("notInOutbox", counts.notInOutbox())
+                .with("unhandled", hasNumbers ? counts.unhandled() : null)
+                .with("notInOutbox", hasNumbers ? counts.notInOutbox() : null)
                 .with("unreadable", counts.unreadable());
     }
 }

@@ -245,9 +245,14 @@ final class ReplyFlow extends RedeliveryFlow {
     private Plan withDeadLetter(DecodedRecord dead, Place place, Plan plan) {
         LaneRow stored = storedRow(dead, place);
         if (stored != null && stored.state() == RowState.STOPPED) {
-            if (!isEventChannel && dead.record().headers().reason().equals(Optional.of(Reason.ROW_GONE))) {
-                // This answers a check, which has no payload. The existing letter may hold the last copy.
+            // Such a reply answers a check, which has no payload. The existing letter may hold the last copy.
+            boolean isGone = dead.record().headers().reason().equals(Optional.of(Reason.ROW_GONE));
+            if (isGone && !isEventChannel) {
                 return plan.then(() -> markFinished(dead, dead.revision()));
+            }
+            // A failover has made the inbox row pending again, and the raw topic lacks its event.
+            if (isGone && dead.revision() == stored.status().revision() + 1) {
+                return plan;
             }
             if (hasDeadLetter(dead, stored)) {
                 return plan;
@@ -261,8 +266,9 @@ final class ReplyFlow extends RedeliveryFlow {
      * transactions a crash can lose it, but then its reply is read again. A later reply only answers a check.
      */
     private boolean hasDeadLetter(DecodedRecord dead, LaneRow stopped) {
+        boolean mayAnswerCheck = !isEventChannel || dead.record().headers().has(PayloadForm.OMITTED);
         boolean isLater =
-                !isEventChannel && dead.record().offset() > stopped.record().offset();
+                mayAnswerCheck && dead.record().offset() > stopped.record().offset();
         return (task.isTransactional || isLater) && stopped.status().revision() == dead.revision();
     }
 

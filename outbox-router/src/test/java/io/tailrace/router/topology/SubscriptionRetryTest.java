@@ -11,8 +11,10 @@ import static io.tailrace.contract.header.HeaderName.TURN;
 import static io.tailrace.contract.header.HeaderName.WAIT;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tailrace.contract.config.RoutesConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
+import io.tailrace.contract.record.PayloadForm;
 import io.tailrace.contract.record.RecordKind;
 import java.time.Duration;
 import java.util.List;
@@ -74,6 +76,40 @@ class SubscriptionRetryTest {
             reply(driver, RecordKind.DEAD, "a", 3, "1:10", Map.of(REASON, "rejected", PLACE, "1:10"));
             assertThat(driver.read(DLQ)).as("a duplicate DEAD reply is ignored").isEmpty();
         }
+    }
+
+    /** A check has no payload, and the letter may hold the last copy. */
+    @Test
+    void answersToCheckOfStoppedEventKeepItsDeadLetter() {
+        try (RouterTestDriver driver =
+                RouterTestDriver.atLeastOnce(new RoutesConfig.Rule("ledger.*", "shop.events.ledger"))) {
+            reply(driver, RecordKind.DEAD, "a", 3, "1:10", Map.of(REASON, "rejected", HeaderName.HALTS, "true"));
+            answerCheck(driver, 3, "rejected");
+            assertThat(driver.read(DLQ))
+                    .extracting(RouterTestDriver.OutputRecord::value)
+                    .containsExactly("payload of a");
+
+            answerCheck(driver, 4, "row-gone");
+            assertThat(driver.read(DLQ))
+                    .as("a failover has made the row pending")
+                    .isEmpty();
+
+            answerCheck(driver, 1_000, "row-gone");
+            assertThat(driver.readIds(DLQ))
+                    .as("reconcile replaces a lost letter")
+                    .containsExactly("a");
+        }
+    }
+
+    private static void answerCheck(RouterTestDriver driver, int revision, String reason) {
+        Headers headers = RouterTestDriver.rawHeaders("a", "sales.order", "k", RecordKind.DEAD).toBuilder()
+                .put(SEQ, "1:10")
+                .put(TURN, revision)
+                .put(REASON, reason)
+                .put(HeaderName.HALTS, "true")
+                .put(PayloadForm.OMITTED)
+                .build();
+        driver.pipe(driver.topics.retry(RouterTestDriver.SUBSCRIPTION), headers, "k", null);
     }
 
     /** Without a place header, the sequence number is the place. The event must not be scheduled as a command. */

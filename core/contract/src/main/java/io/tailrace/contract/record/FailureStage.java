@@ -21,7 +21,7 @@ public enum FailureStage {
     CONTROL("control"),
     /** An executor reported the failure. */
     HANDLER("handler"),
-    /** A subscription's event was to be sent again, and could no longer be found. */
+    /** Only in dead letters of older releases: a subscription's event was to be sent again, and was not found. */
     UPKEEP("upkeep");
 
     private final String text;

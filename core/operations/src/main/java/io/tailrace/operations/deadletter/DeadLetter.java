@@ -231,7 +231,7 @@ public record DeadLetter(
     }
 
     /** Whether the payload or the value of a secret header was omitted. */
-    boolean hasOmittedData() {
+    public boolean hasOmittedData() {
         return payload() == PayloadForm.OMITTED || headers.entries().stream().anyMatch(entry -> entry.value() == null);
     }
 

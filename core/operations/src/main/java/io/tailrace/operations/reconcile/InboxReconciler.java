@@ -14,6 +14,7 @@ import io.tailrace.operations.TimeWindow;
 import io.tailrace.operations.deadletter.DiscardLog;
 import io.tailrace.operations.subscription.InboxEventLoader;
 import io.tailrace.operations.subscription.InboxRow;
+import io.tailrace.operations.subscription.LastCopies;
 import io.tailrace.operations.subscription.RawEventScan;
 import io.tailrace.operations.subscription.RawEventScan.Event;
 import io.tailrace.operations.subscription.RedeliveryWriter;
@@ -22,6 +23,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -45,6 +47,9 @@ final class InboxReconciler {
             SELECT event_id, status FROM %s
             WHERE subscription = ? AND source = ? AND status IN ('PENDING', 'DEAD') AND place IS NOT NULL AND raw_offset IS NOT NULL
             ORDER BY place""";
+
+    private static final String SELECT =
+            "SELECT %s FROM %s r WHERE subscription = ? AND event_id = ANY (?) AND status IN ('PENDING', 'DEAD')";
 
     /** Skips locked rows, which are running. A leased row keeps its revision, or its webhook's success would be discarded. */
     private static final String RAISE_REVISIONS = """
@@ -73,6 +78,8 @@ final class InboxReconciler {
     private final TableNames tables;
     private final String inbox;
 
+    private long pending;
+    private long dead;
     private long unhandled;
     private long notInOutbox;
     private long unreadable;
@@ -94,15 +101,12 @@ final class InboxReconciler {
                 UnfinishedRows.read(database, FIND.formatted(inbox), subscription.name(), config.ceSource());
         return database.call("sending events again", connection -> {
             try (RedeliveryWriter writer = new RedeliveryWriter(config, subscription.name())) {
-                if (!dryRun) {
-                    sendUnfinished(connection, rows.ids(), writer);
-                }
+                sendUnfinished(connection, rows.ids(), writer);
                 if (window.isPresent()) {
                     sendUnhandled(connection, window.get(), writer);
                 }
             }
-            return new Reconciliation.Counts(
-                    subscription.name(), rows.pending(), rows.dead(), unhandled, notInOutbox, unreadable);
+            return new Reconciliation.Counts(subscription.name(), pending, dead, unhandled, notInOutbox, unreadable);
         });
     }
 
@@ -111,18 +115,11 @@ final class InboxReconciler {
         OperatorDatabase database = new OperatorDatabase(config.source());
         UnfinishedRows open =
                 UnfinishedRows.read(database, FIND.formatted(inbox), subscription.name(), config.ceSource());
-        String select =
-                "SELECT %s FROM %s r WHERE subscription = ? AND event_id = ANY (?)".formatted(InboxRow.COLUMNS, inbox);
         return database.call("loading the unfinished events", connection -> {
             List<UUID> lost = new ArrayList<>();
             try (InboxEventLoader loader = new InboxEventLoader(config)) {
                 for (List<UUID> batch : UnfinishedRows.batches(open.ids(), BATCH_ROWS)) {
-                    List<InboxRow> rows = Sql.list(
-                            connection,
-                            select,
-                            InboxRow::read,
-                            subscription.name(),
-                            Sql.array(connection, "uuid", batch, id -> id));
+                    List<InboxRow> rows = query(connection, SELECT.formatted(InboxRow.COLUMNS, inbox), batch);
                     List<Optional<StoredEvent>> events = loader.load(connection, rows);
                     IntStream.range(0, rows.size())
                             .filter(i -> events.get(i).isEmpty())
@@ -133,32 +130,55 @@ final class InboxReconciler {
         });
     }
 
+    /** A row that is not sent keeps its revision too, because a raised one would outdate its dead letter. */
     private void sendUnfinished(Connection connection, List<UUID> ids, RedeliveryWriter writer) throws SQLException {
-        String raise = RAISE_REVISIONS.formatted(inbox, UnfinishedRows.NEW_REVISION, InboxRow.COLUMNS);
+        LastCopies copies = new LastCopies(config, subscription.name());
         try (InboxEventLoader loader = new InboxEventLoader(config)) {
             for (List<UUID> batch : UnfinishedRows.batches(ids, BATCH_ROWS)) {
-                List<InboxRow> rows = Sql.list(
-                                connection,
-                                raise,
-                                InboxRow::read,
-                                subscription.name(),
-                                Sql.array(connection, "uuid", batch, id -> id))
-                        .stream()
-                        .sorted(Comparator.comparing(InboxRow::place))
-                        .toList();
+                List<InboxRow> rows = query(connection, SELECT.formatted(InboxRow.COLUMNS, inbox), batch);
                 List<Optional<StoredEvent>> events = loader.load(connection, rows);
+                Map<UUID, Optional<StoredEvent>> sendable = new HashMap<>();
                 for (int i = 0; i < rows.size(); i++) {
-                    // Sent without its event, a pending row would die. The router or a recovery may still have the
-                    // event.
-                    if (events.get(i).isPresent() || rows.get(i).isDead()) {
-                        writer.add(rows.get(i), events.get(i));
+                    InboxRow row = rows.get(i);
+                    if (events.get(i).isPresent() || copies.maySendWithoutEvent(row)) {
+                        sendable.put(row.id(), events.get(i));
+                        pending += row.isDead() ? 0 : 1;
+                        dead += row.isDead() ? 1 : 0;
                     } else {
                         unreadable++;
                     }
                 }
-                writer.flush();
+                if (!dryRun) {
+                    raiseAndSend(connection, sendable, writer);
+                }
             }
         }
+    }
+
+    private void raiseAndSend(Connection connection, Map<UUID, Optional<StoredEvent>> events, RedeliveryWriter writer)
+            throws SQLException {
+        String raise = RAISE_REVISIONS.formatted(inbox, UnfinishedRows.NEW_REVISION, InboxRow.COLUMNS);
+        for (InboxRow row : query(connection, raise, List.copyOf(events.keySet()))) {
+            Optional<StoredEvent> event = events.getOrDefault(row.id(), Optional.empty());
+            // A replay may have revived the row meanwhile.
+            if (event.isPresent() || row.isDead()) {
+                writer.add(row, event);
+            }
+        }
+        writer.flush();
+    }
+
+    /** Returns the rows in the order of their places. */
+    private List<InboxRow> query(Connection connection, String sql, List<UUID> ids) throws SQLException {
+        return Sql.list(
+                        connection,
+                        sql,
+                        InboxRow::read,
+                        subscription.name(),
+                        Sql.array(connection, "uuid", ids, id -> id))
+                .stream()
+                .sorted(Comparator.comparing(InboxRow::place))
+                .toList();
     }
 
     private void sendUnhandled(Connection connection, TimeWindow window, RedeliveryWriter writer) throws SQLException {

@@ -32,7 +32,7 @@ public final class Reconciliation {
      * @param dead dead rows that were sent to have their dead letter written
      * @param unhandled events that had no inbox row, and were sent
      * @param notInOutbox events that neither inbox nor outbox has: lost by the database, or written by {@code emit}
-     * @param unreadable events whose payload was not found, or violates its contract
+     * @param unreadable events that were left as they are, because their payload was not found or violates its contract
      */
     public record Counts(String channel, long pending, long dead, long unhandled, long notInOutbox, long unreadable) {}
 

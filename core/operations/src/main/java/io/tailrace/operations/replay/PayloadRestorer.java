@@ -50,7 +50,7 @@ import org.jspecify.annotations.Nullable;
  * They are omitted when the row is too large or has secrets. Reads the outbox table, falls back to the raw topic, and
  * checks that the result fits the topics. One instance per replay. Not thread-safe.
  *
- * <p>A subscription's executor reads the raw topic itself. Only a payload that it has not found there is restored.
+ * <p>A subscription's executor reads the raw topic itself. Only a payload that is not there is restored.
  */
 final class PayloadRestorer implements AutoCloseable {
 
@@ -93,7 +93,8 @@ final class PayloadRestorer implements AutoCloseable {
         lookups.clear();
         sourceErrors.clear();
         Map<String, List<DeadLetter>> bySource = letters.stream()
-                .filter(letter -> needsRestore(letter) && sources.containsKey(letter.source()))
+                .filter(letter ->
+                        (mustRestore(letter) || mayNeedOutbox(letter)) && sources.containsKey(letter.source()))
                 .collect(Collectors.groupingBy(DeadLetter::source));
         topicSizeError =
                 bySource.isEmpty() ? "" : checkTopicSizes(letters.get(0).channel());
@@ -109,7 +110,11 @@ final class PayloadRestorer implements AutoCloseable {
                 return;
             }
             for (DeadLetter letter : sourceLetters) {
-                if (lookupOf(letter).rows() != 1 || sharedIds.contains(letter.rowId()) || hasContract(letter)) {
+                if (!mustRestore(letter)) {
+                    if (lookupOf(letter).rows() != 1 || readRawTopic(letter).isPresent()) {
+                        lookups.remove(letter.key());
+                    }
+                } else if (lookupOf(letter).rows() != 1 || sharedIds.contains(letter.rowId()) || hasContract(letter)) {
                     readRawTopic(letter)
                             .ifPresent(event ->
                                     lookups.put(letter.key(), new PayloadLookup(1, event.payloadBytes(), true)));
@@ -126,8 +131,25 @@ final class PayloadRestorer implements AutoCloseable {
         return RowName.event(letter.name()).name().filter(contracts::covers).isPresent();
     }
 
-    /** An event of an encoded topic has reached its other consumers, even if the raw topic lacks its payload. */
+    /** Valid after {@link #lookUp}. */
     private boolean needsRestore(DeadLetter letter) {
+        return mustRestore(letter) || lookups.containsKey(letter.key());
+    }
+
+    /**
+     * Whether a subscription's event has to come from the outbox if the raw topic lacks it, as after a move. A dead letter
+     * that was written from the inbox row alone has no commit time, and lacks the event's version and headers too.
+     */
+    private static boolean mayNeedOutbox(DeadLetter letter) {
+        return letter.isFromSubscription()
+                && letter.hasOmittedData()
+                && !letter.hasTruncatedHeaders()
+                && letter.headers().text(HeaderName.CE_TIME).isPresent()
+                && Received.of(letter.headers()).isEmpty();
+    }
+
+    /** An event of an encoded topic has reached its other consumers, even if the raw topic lacks its payload. */
+    private boolean mustRestore(DeadLetter letter) {
         return letter.needsRestore()
                 || (letter.isFromSubscription()
                         && letter.reason().equals(Reason.ROW_GONE.text())

@@ -6,9 +6,7 @@ import io.tailrace.contract.event.StoredEvent;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.Bytes;
-import io.tailrace.contract.record.FailureStage;
 import io.tailrace.contract.record.PayloadForm;
-import io.tailrace.contract.record.Reason;
 import io.tailrace.contract.record.RecordKind;
 import io.tailrace.operations.SyncProducer;
 import java.util.ArrayList;
@@ -37,7 +35,7 @@ public final class RedeliveryWriter implements AutoCloseable {
         this.sender = new SyncProducer(config);
     }
 
-    /** Queues an event. A pending row without its event becomes a dead letter. */
+    /** Queues an event. It may be absent only if {@link LastCopies} allows that. */
     public void add(InboxRow row, Optional<StoredEvent> event) {
         ProducerRecord<byte[], byte[]> next = record(row, event);
         batch.add(next);
@@ -70,16 +68,6 @@ public final class RedeliveryWriter implements AutoCloseable {
                 .put(HeaderName.ORIGIN_TOPIC, config.topicNames().rawEvents())
                 .put(HeaderName.ORIGIN_PARTITION, row.rawPartition())
                 .put(HeaderName.ORIGIN_OFFSET, row.rawOffset());
-        if (event.isEmpty() && !row.isDead()) {
-            headers.put(HeaderName.KIND, RecordKind.BURY.text())
-                    .put(HeaderName.REASON, Reason.ROW_GONE.text())
-                    .put(HeaderName.STAGE, FailureStage.UPKEEP.text())
-                    .put(HeaderName.ERROR_CLASS, "RowGone")
-                    .put(
-                            HeaderName.ERROR_MESSAGE,
-                            "the raw topic no longer has the event, and its outbox row is gone, is malformed, has secrets or"
-                                    + " violates its contract");
-        }
         byte[] key = Bytes.utf8(row.orderingKey() == null ? row.id().toString() : row.orderingKey())
                 .array();
         return new ProducerRecord<>(

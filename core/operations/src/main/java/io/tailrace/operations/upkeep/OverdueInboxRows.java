@@ -2,10 +2,12 @@ package io.tailrace.operations.upkeep;
 
 import io.tailrace.contract.StopSignal;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.event.StoredEvent;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.operations.progress.InFlightRows;
 import io.tailrace.operations.subscription.InboxEventLoader;
 import io.tailrace.operations.subscription.InboxRow;
+import io.tailrace.operations.subscription.LastCopies;
 import io.tailrace.operations.subscription.RedeliveryWriter;
 import io.tailrace.postgres.Sql;
 import java.sql.Connection;
@@ -14,14 +16,20 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Finds the overdue inbox rows of a subscription and sends their events to its executors again.
  *
- * <p>If {@link InboxEventLoader} does not find an event, its row becomes a dead letter. Duplicates are harmless, because
- * the executor's claim checks revision and key order. Not thread-safe.
+ * <p>If {@link InboxEventLoader} does not find an event, its row stays as it is, because the router may still have
+ * the event. Duplicates are harmless, because the executor's claim checks revision and key order. Not thread-safe.
  */
 public final class OverdueInboxRows extends OverdueTable {
+
+    private static final Logger LOG = LoggerFactory.getLogger(OverdueInboxRows.class);
 
     /** {@code greatest} ignores nulls. */
     private static final String DUE = "greatest(%1$s.not_before, %1$s.created_at)";
@@ -60,6 +68,8 @@ public final class OverdueInboxRows extends OverdueTable {
     public OverdueCounts redispatch(Connection connection, Duration overdue, InFlightRows inFlight, StopSignal stop)
             throws SQLException {
         List<OverdueCounts> sent = new ArrayList<>();
+        List<UUID> left = new ArrayList<>();
+        LastCopies copies = new LastCopies(config, subscription);
         try (InboxEventLoader events = new InboxEventLoader(config);
                 RedeliveryWriter writer = new RedeliveryWriter(config, subscription)) {
             TableScanner.scan(connection, table, stop, range -> {
@@ -73,15 +83,34 @@ public final class OverdueInboxRows extends OverdueTable {
                         .map(Candidate::mapRow)
                         .sorted(Comparator.comparing(InboxRow::place))
                         .toList();
+                long pending = 0;
+                long dead = 0;
                 for (InboxRow row : rows) {
                     // One at a time, because each payload may be large.
-                    writer.add(row, events.load(connection, List.of(row)).get(0));
+                    Optional<StoredEvent> event =
+                            events.load(connection, List.of(row)).get(0);
+                    if (event.isPresent() || copies.maySendWithoutEvent(row)) {
+                        writer.add(row, event);
+                        pending += row.isDead() ? 0 : 1;
+                        dead += row.isDead() ? 1 : 0;
+                    } else {
+                        left.add(row.id());
+                    }
                 }
                 writer.flush();
-                long dead = rows.stream().filter(InboxRow::isDead).count();
-                sent.add(new OverdueCounts(rows.size() - dead, dead, 0));
+                sent.add(new OverdueCounts(pending, dead, 0));
                 return TableScanner.resumeAfter(found, Candidate::ctid);
             });
+        }
+        if (!left.isEmpty()) {
+            LOG.warn(
+                    "Overdue events were not sent again, because neither the raw topic nor the outbox gives their payloads."
+                            + " They stay as they are, since the router or a dead letter may have them. If 'tailrace verify' reports"
+                            + " one as missing, give it up with 'tailrace commands cancel <id> --channel {}': source={} rows={} rowId={}",
+                    subscription,
+                    config.source().name(),
+                    left.size(),
+                    left.get(0));
         }
         return sent.stream().reduce(OverdueCounts.NONE, OverdueCounts::plus);
     }

@@ -170,7 +170,7 @@ class LostRowReconcilerTest {
     }
 
     @Test
-    void redeliversLostEventsOrRejectsThemIfUnavailable(Stack stack) throws Exception {
+    void redeliversLostEventsAndLeavesThoseThatItCannotFind(Stack stack) throws Exception {
         TableFixture tables = TableFixture.on(stack);
         TailraceConfig config = tables.config
                 .subscribing(List.of(new SubscriptionConfig("billing", List.of("a.*"))))
@@ -198,6 +198,10 @@ class LostRowReconcilerTest {
                 insert.formatted(id(0x15), "a.other", "kept"));
         tables.insertInbox("billing", 0x14, "dead", 10, "NULL", 1_000);
         tables.updateInbox(0x14, "status = 'DEAD', reason = 'rejected', failed_at = now() - interval '20 minutes'");
+        // Its dead letter has the last copy of this event.
+        tables.insertInbox("billing", 0x17, "copy", 15, "NULL", 1_000);
+        tables.updateInbox(0x17, "status = 'DEAD', reason = 'rejected', failed_at = now() - interval '20 minutes'");
+        topics.add("billing", id(0x17), "copy", "inline", "{}");
         // Not dispatched: recently due, blocked, in backoff, paused, confirmed dead, another subscription.
         tables.insertInbox("billing", 0x21, "soon", 11, "now() - interval '14 minutes'", 0);
         tables.insertInbox("billing", 0x22, "soon", 12, "NULL", 0);
@@ -212,24 +216,20 @@ class LostRowReconcilerTest {
         try (Upkeep upkeep = new Upkeep(config, SCHEDULE, registry, Clock.systemUTC())) {
             upkeep.start();
             await().atMost(TIMEOUT).until(() -> gauge("lagging") == 1);
-            assertThat(gauge("overdue.rows")).isEqualTo(6);
+            assertThat(gauge("overdue.rows")).isEqualTo(7);
             assertThat(stack.reader().read(names.redelivery("billing"))).isEmpty();
 
             commitInboxOffsets(stack, config, 1);
-            await().atMost(TIMEOUT)
-                    .until(() ->
-                            stack.reader().read(names.redelivery("billing")).size() >= 6);
+            await().atMost(TIMEOUT).until(() -> counter("woken.rows") > 0);
+            assertThat(gauge("overdue.rows")).isEqualTo(7);
             assertThat(gauge("lagging")).isZero();
         }
         List<ConsumerRecord<byte[], byte[]>> sent = stack.reader().read(names.redelivery("billing"));
         assertThat(sent.stream().map(LostRowReconcilerTest::describe).distinct())
                 .containsExactlyInAnyOrder(
                         id(0x11) + " redelivery 1:7 at 2 as 1:7 of k: {\"n\":1}",
-                        id(0x12) + " bury 1:8 at 2 as 1:8 of k: null",
-                        id(0x13) + " bury 1:9 at 2 as 1:9 of gone: null",
                         id(0x14) + " redelivery 1:10 at 2 as 1:10 of dead: null",
-                        id(0x15) + " redelivery 1:11 at 2 as 1:11 of kept: { \"n\":5 }",
-                        id(0x16) + " bury 1:12 at 2 as 1:12 of secret: null");
+                        id(0x15) + " redelivery 1:11 at 2 as 1:11 of kept: { \"n\":5 }");
         assertThat(sent.stream().filter(record -> describe(record).startsWith(id(0x15))))
                 .allSatisfy(record -> assertThat(TopicReader.headers(record))
                         .containsEntry("ce_type", "a.thing")
@@ -245,10 +245,7 @@ class LostRowReconcilerTest {
                     assertThat(record.partition())
                             .isEqualTo(BuiltInPartitioner.partitionForKey("k".getBytes(StandardCharsets.UTF_8), 4));
                 });
-        assertThat(sent.stream()
-                        .filter(record -> describe(record).contains("bury"))
-                        .map(record -> TopicReader.header(record, "tailrace-reason")))
-                .containsOnly("row-gone");
+
         assertThat(tables.inboxColumn(0x11, "concat(status, turn, attempts)"))
                 .as("the row is only read")
                 .isEqualTo("PENDING20");

@@ -1,5 +1,7 @@
 package io.tailrace.system.disaster;
 
+import io.tailrace.broker.client.KafkaClients;
+import org.apache.kafka.clients.admin.Admin;
 import static io.tailrace.system.disaster.DisasterInstallation.awaitUntil;
 import static io.tailrace.system.fixture.BillingHandler.BILLING;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -37,11 +39,19 @@ import java.util.stream.Stream;
  */
 final class MovingShop implements AutoCloseable {
 
+    /** The subscription's name after {@link #rename}. */
+    static final String INVOICING = "invoicing";
+
+    /** The name of the events that have the field {@code card}. */
+    static final String PAID = "sales.paid";
+
+    private static final Map<String, Object> STOPS_KEYS =
+            Map.of("on-dead-letter", "halt-key", "retry.max-attempts", "1000");
     private static final int KEYS = 16;
     private static final String EVENT =
             "INSERT INTO tailrace.outbox (event_name, ordering_key, payload) VALUES ('%s', '%s', '{\"n\":%d%s}');";
     private static final String EMIT =
-            "SELECT tailrace.emit(event_name => 'sales.placed', ordering_key => '%s', payload => '{\"n\":%d}');";
+            "SELECT tailrace.emit(event_name => 'sales.placed', ordering_key => '%s', payload => '{\"n\":%d%s}');";
     private static final String COMMAND =
             "INSERT INTO tailrace.internal_command (command_name, ordering_key, payload, run_at)"
                     + " VALUES ('shop.work', '%s', '{\"n\":%d%s}', %s);";
@@ -66,7 +76,6 @@ final class MovingShop implements AutoCloseable {
         this.newServers = newServers;
         this.oldFile = directory.resolve("old.yml");
         this.app = TestApplication.create(stack);
-        Map<String, Object> stopsKeys = Map.of("on-dead-letter", "halt-key", "retry.max-attempts", "1000");
         this.pipeline = TestPipeline.migrated(
                 stack,
                 settings -> change.apply(settings.route("sales.*")
@@ -74,8 +83,8 @@ final class MovingShop implements AutoCloseable {
                         .subscription(BILLING, "sales.*")
                         .retry("subscriptions." + BILLING, "300ms", "2s")
                         .with("subscriptions." + BILLING + ".from", "latest")
-                        .section("subscriptions." + BILLING, stopsKeys)
-                        .section("executor", stopsKeys)));
+                        .section("subscriptions." + BILLING, STOPS_KEYS)
+                        .section("executor", STOPS_KEYS)));
     }
 
     /** Keeps the old configuration in a file, and returns the arguments of the move. */
@@ -110,7 +119,39 @@ final class MovingShop implements AutoCloseable {
         Stream.of(events, billed, commands).forEach(rows -> rows.add(key + "/" + n));
     }
 
-    void writeCommand(String key) throws SQLException {
+    /** Commits an event that exists only in the WAL. */
+    void emit(String key, String fields) throws SQLException {
+        int n = numbers.incrementAndGet();
+        stack.execute(EMIT.formatted(key, n, fields));
+        Stream.of(events, billed).forEach(rows -> rows.add(key + "/" + n));
+    }
+
+    /** Commits an event of the name {@link #PAID}. */
+    void writePayment(String key, String fields) throws SQLException {
+        int n = numbers.incrementAndGet();
+        stack.execute(EVENT.formatted(PAID, key, n, ",\"card\":\"x\"" + fields));
+        Stream.of(events, billed).forEach(rows -> rows.add(key + "/" + n));
+    }
+
+    /** Renames the subscription, whose executor must have stopped. A failed event then waits for an hour. */
+    void rename() {
+        pipeline.configure(settings -> settings.without("subscriptions")
+                .subscription(INVOICING, "sales.*")
+                .retry("subscriptions." + INVOICING, "1h", "1h")
+                .section("subscriptions." + INVOICING, STOPS_KEYS));
+        pipeline.run("subscriptions rename %s %s".formatted(BILLING, INVOICING));
+    }
+
+    /** Delivers an event on the route that only the new configuration has. */
+void writeStockEvent() throws SQLException {
+stack.execute(EVENT.formatted("stock.moved", "stock", 1, ""));
+events.add("stock/1");
+try (Admin admin = KafkaClients.admin(pipeline.config().kafka())) {
+awaitUntil("the destination exists", () -> admin.listTopics().names().get().contains(pipeline.destination("stock")));
+}
+}
+
+void writeCommand(String key) throws SQLException {
         int n = numbers.incrementAndGet();
         stack.execute(COMMAND.formatted(key, n, "", "now()"));
         commands.add(key + "/" + n);
@@ -157,7 +198,7 @@ final class MovingShop implements AutoCloseable {
             while (!stopping.await(100, TimeUnit.MILLISECONDS)) {
                 int n = numbers.incrementAndGet();
                 String key = "load-" + n % KEYS;
-                String event = n % 5 == 0 ? EMIT.formatted(key, n) : EVENT.formatted("sales.placed", key, n, "");
+                String event = n % 5 == 0 ? EMIT.formatted(key, n, "") : EVENT.formatted("sales.placed", key, n, "");
                 SqlRunner.execute(
                         connection, event + COMMAND.formatted(key, n, n % 50 == 0 ? ",\"fail\":1" : "", "now()"));
                 Stream.of(events, billed, commands).forEach(rows -> rows.add(key + "/" + n));
@@ -195,23 +236,35 @@ final class MovingShop implements AutoCloseable {
         pipeline.run("dlq replay --key dead");
         pipeline.run("commands run-now "
                 + app.queryString("SELECT id FROM tailrace.internal_command WHERE ordering_key = 'scheduled'"));
+        requireEachRowOnce();
+    }
+
+    void requireEachRowOnce() throws SQLException {
         try {
-            awaitUntil(
-                    "all rows have arrived",
-                    () -> compare().values().stream()
-                            .allMatch(found -> found.missing().isEmpty()));
+            awaitAllRows();
         } finally {
             compare().forEach((title, found) -> System.out.println(title + ": " + found.counts()));
             compare().values().forEach(CommitHistory.Findings::assertClean);
         }
     }
 
-    private Map<String, CommitHistory.Findings> compare() throws SQLException {
+    void awaitAllRows() {
+        awaitUntil(
+                "all rows have arrived",
+                () -> compare().values().stream()
+                        .allMatch(found -> found.missing().isEmpty()));
+    }
+
+    /** Compares what was written with what the destinations and each channel have received. */
+    Map<String, CommitHistory.Findings> compare() throws SQLException {
         return Map.of(
                 "destinations",
                 CommitHistory.ofNumbered(events).compare(consume()),
                 BILLING,
-                CommitHistory.ofNumbered(billed).compare(app.numberedEffects(BILLING)),
+                CommitHistory.ofNumbered(billed)
+                        .compare(Stream.concat(
+                                        app.numberedEffects(BILLING).stream(), app.numberedEffects(INVOICING).stream())
+                                .toList()),
                 Topics.COMMANDS,
                 CommitHistory.ofNumbered(commands).compare(app.numberedEffects(Topics.COMMANDS)));
     }

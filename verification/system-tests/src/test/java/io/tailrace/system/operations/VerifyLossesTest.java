@@ -14,6 +14,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.tailrace.broker.client.AdminCalls;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.operations.verify.VerifyReport;
 import io.tailrace.system.compatibility.DebeziumWorker;
 import io.tailrace.system.fixture.PipelineStage;
 import io.tailrace.testkit.RealParts;
@@ -303,6 +304,58 @@ class VerifyLossesTest {
             pipeline.awaitClean(BILLING, Map.of(DELIVERED, 3L));
             pipeline.awaitClean(Topics.COMMANDS, Map.of(DELIVERED, 1L, DEAD, 1L));
             assertThat(pipeline.app.effects()).hasSize(4);
+        }
+    }
+
+    /** The router holds nothing of the event, and it is older than the window. */
+    @Test
+    @Tag("long")
+    void advisedCancellationFreesKeyOfEventWithoutAnyCopy(Stack stack) throws SQLException {
+        try (VerifiedPipeline pipeline =
+                new VerifiedPipeline(stack, settings -> settings.subscription(BILLING, "sales.*"))) {
+            Topics topics = pipeline.parts.topics();
+            pipeline.parts.start(PipelineStage.ROUTER, PipelineStage.ENGINE);
+            stack.execute("""
+                    SELECT tailrace.emit(event_name => '%s', ordering_key => 'order-1', payload => '{"n": 1, "unless": "never"}')""".formatted(SOLD));
+            pipeline.awaitRecords(pipeline.sales, 1);
+            pipeline.parts.stop(PipelineStage.ROUTER);
+            pipeline.startExecutor();
+            pipeline.awaitRecords(topics.retry(BILLING), 1);
+            pipeline.stopExecutor();
+            pipeline.skip(pipeline.parts.config().namespace().routerApplicationId(), topics.retry(BILLING));
+            pipeline.deleteRecords(topics.rawEvents());
+            String verify = "verify --since " + Instant.now();
+            pipeline.parts.start(PipelineStage.ROUTER);
+            pipeline.startExecutor();
+            pipeline.app.insertEvent(SOLD, "order-1", 2);
+            pipeline.awaitRecords(topics.retry(BILLING), 2);
+            String lost = pipeline.app.queryString("SELECT event_id FROM tailrace.delivery ORDER BY place LIMIT 1");
+
+            pipeline.mend(pipeline.parts.run(verify, 1));
+            String advice = pipeline.parts.run("reconcile");
+            assertThat(pipeline.parts.run(verify, 1)).contains("missing billing " + lost, "1 missing");
+            assertThat(pipeline.app.effects()).isEmpty();
+            pipeline.parts.run(advice.replaceFirst("(?s).*tailrace (commands cancel [^\\n]+).*", "$1")
+                    .replace("<id>", lost));
+
+            await().atMost(TIMEOUT)
+                    .until(() -> pipeline.app.effectsOf("order-1").equals(List.of(2)));
+            assertThat(pipeline.parts.run(verify)).contains("Clean");
+        }
+    }
+
+    /** An outage that is longer than the window leaves the records of old rows unread. */
+    @Test
+    @Tag("long")
+    void letsOlderCommandWaitForRouter(Stack stack) throws SQLException {
+        try (VerifiedPipeline pipeline = new VerifiedPipeline(stack, settings -> settings)) {
+            pipeline.parts.start(PipelineStage.ENGINE);
+            pipeline.app.insertCommand("order-1", "{}");
+            pipeline.awaitRecords(pipeline.parts.topics().rawCommands(), 1);
+
+            VerifyReport report = pipeline.report(Instant.now().plus(Duration.ofHours(1)), Duration.ofHours(2));
+
+            assertThat(VerifiedPipeline.counts(report, Topics.COMMANDS)).isEqualTo(Map.of(WAITING, 1L));
         }
     }
 

@@ -1,0 +1,112 @@
+package io.tailrace.operations.subscription;
+
+import io.tailrace.broker.client.AdminCalls;
+import io.tailrace.broker.client.KafkaClients;
+import io.tailrace.broker.client.KafkaHeaders;
+import io.tailrace.broker.offsets.GroupProgress;
+import io.tailrace.broker.read.CompactedTopicReader;
+import io.tailrace.broker.read.TopicScanner;
+import io.tailrace.broker.store.RowState;
+import io.tailrace.broker.store.StoredRow;
+import io.tailrace.broker.store.StoredRowPrefix;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.header.HeaderName;
+import io.tailrace.operations.StoredValues;
+import io.tailrace.operations.deadletter.DeadLetterReader;
+import io.tailrace.operations.lanes.LaneView;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.OffsetSpec;
+import org.apache.kafka.common.TopicPartition;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps a repair from replacing the last copy of a subscription's event. An event that {@link InboxEventLoader} does not
+ * find may still wait in the router, or be in a dead letter. Reads Kafka once, and only if a dead row lacks its event. Use
+ * one instance for one pass. Not thread-safe.
+ */
+public final class LastCopies {
+
+    /** Longer than a transaction of the router may stay open. */
+    private static final Duration READ_TIMEOUT = Duration.ofSeconds(75);
+
+    private final TailraceConfig config;
+    private final String subscription;
+    private @Nullable Set<String> heldIds;
+
+    public LastCopies(TailraceConfig config, String subscription) {
+        this.config = config;
+        this.subscription = subscription;
+    }
+
+    /**
+     * Whether a row may be sent without its event. A pending row would die of that. A dead row gets a dead letter without
+     * a payload, which an operator can discard, but which would replace any other.
+     */
+    public boolean maySendWithoutEvent(InboxRow row) {
+        if (!row.isDead()) {
+            return false;
+        }
+        if (heldIds == null) {
+            heldIds = readHeldIds();
+        }
+        return !heldIds.contains(row.id().toString());
+    }
+
+    /**
+     * An event enters and leaves the dead letters and the lanes only with a record of the retry topic. So one that moves
+     * meanwhile is met beyond the router's offsets, provided that those are read first and that topic last.
+     */
+    private Set<String> readHeldIds() {
+        Set<String> ids = new HashSet<>();
+        String deadLetters = config.topicNames().deadLetters(subscription);
+        String changelog = StoredRowPrefix.changelog(config.namespace());
+        try (Admin admin = KafkaClients.admin(config.kafka())) {
+            GroupProgress router = GroupProgress.read(admin, config.namespace().routerApplicationId());
+            Set<String> existing = AdminCalls.describeExisting(admin, List.of(deadLetters, changelog))
+                    .keySet();
+            if (existing.contains(deadLetters)) {
+                ids.addAll(new DeadLetterReader(config, subscription).rowIds());
+            }
+            if (existing.contains(changelog)) {
+                addWaiting(changelog, ids);
+            }
+            addUnread(admin, router, ids);
+        }
+        return ids;
+    }
+
+    /** The lane's entry for a row that stops its key has no payload. */
+    private void addWaiting(String changelog, Set<String> ids) {
+        LaneView<Optional<String>> lanes = new LaneView<>(
+                (lane, place) -> lane.channel().equals(subscription),
+                record -> Optional.of(StoredValues.changelogValue(record, StoredRow::read))
+                        .filter(row -> row.prefix().state() != RowState.STOPPED)
+                        .flatMap(row -> row.record().headers().text(HeaderName.CE_ID)),
+                Integer.MAX_VALUE);
+        new CompactedTopicReader(config.kafka(), changelog).scan(partition -> true, READ_TIMEOUT, lanes::apply);
+        lanes.lanes().values().forEach(lane -> lane.values().forEach(id -> id.ifPresent(ids::add)));
+    }
+
+    /** Reads up to the high watermarks, because a replay's tombstone can become visible before the replay. */
+    private void addUnread(Admin admin, GroupProgress router, Set<String> ids) {
+        try (TopicScanner scanner = new TopicScanner(config.kafka(), Map.of())) {
+            List<TopicPartition> partitions =
+                    scanner.partitionsIfAny(config.topicNames().retry(subscription));
+            if (!partitions.isEmpty()) {
+                scanner.read(
+                        router.only(partitions::contains).including(partitions).finishedUpTo(),
+                        AdminCalls.listOffsets(admin, partitions, OffsetSpec.latest()),
+                        READ_TIMEOUT,
+                        record -> KafkaHeaders.fromKafka(record.headers())
+                                .text(HeaderName.CE_ID)
+                                .ifPresent(ids::add));
+            }
+        }
+    }
+}
