@@ -1,11 +1,10 @@
 package io.tailrace.system.disaster;
 
-import io.tailrace.broker.client.KafkaClients;
-import org.apache.kafka.clients.admin.Admin;
 import static io.tailrace.system.disaster.DisasterInstallation.awaitUntil;
 import static io.tailrace.system.fixture.BillingHandler.BILLING;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tailrace.broker.client.KafkaClients;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.embedded.harness.SqlRunner;
 import io.tailrace.operations.deadletter.DeadLetterFilter;
@@ -32,6 +31,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.Admin;
 
 /**
  * A shop that writes numbered rows while its installation moves from the shared broker to another, and then accounts for
@@ -143,15 +143,17 @@ final class MovingShop implements AutoCloseable {
     }
 
     /** Delivers an event on the route that only the new configuration has. */
-void writeStockEvent() throws SQLException {
-stack.execute(EVENT.formatted("stock.moved", "stock", 1, ""));
-events.add("stock/1");
-try (Admin admin = KafkaClients.admin(pipeline.config().kafka())) {
-awaitUntil("the destination exists", () -> admin.listTopics().names().get().contains(pipeline.destination("stock")));
-}
-}
+    void writeStockEvent() throws SQLException {
+        stack.execute(EVENT.formatted("stock.moved", "stock", 1, ""));
+        events.add("stock/1");
+        try (Admin admin = KafkaClients.admin(pipeline.config().kafka())) {
+            awaitUntil(
+                    "the destination exists",
+                    () -> admin.listTopics().names().get().contains(pipeline.destination("stock")));
+        }
+    }
 
-void writeCommand(String key) throws SQLException {
+    void writeCommand(String key) throws SQLException {
         int n = numbers.incrementAndGet();
         stack.execute(COMMAND.formatted(key, n, "", "now()"));
         commands.add(key + "/" + n);

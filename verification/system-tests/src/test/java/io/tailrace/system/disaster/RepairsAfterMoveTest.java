@@ -142,8 +142,8 @@ class RepairsAfterMoveTest {
             pipeline.run(advised.get(0).substring("tailrace ".length()));
             start(pipeline, BILLING);
             shop.awaitFlow();
-shop.writeStockEvent();
-shop.awaitAllRows();
+            shop.writeStockEvent();
+            shop.awaitAllRows();
 
             Map<String, CommitHistory.Findings> found = shop.compare();
             assertThat(found).extractingByKeys(BILLING, Topics.COMMANDS).allMatch(CommitHistory.Findings::isClean);
