@@ -8,7 +8,6 @@ import io.tailrace.contract.Daemons;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.contract.name.TableNames;
 import io.tailrace.operations.OperationFailedException;
 import io.tailrace.operations.OperatorDatabase;
 import io.tailrace.operations.inbound.InboundTopic;
@@ -104,20 +103,15 @@ public final class KafkaWatch implements AutoCloseable {
             SubscriptionStartTable table = new SubscriptionStartTable(connection, source.tables());
             return table.isReadable() ? table.read() : List.of();
         });
-        String count = """
-                SELECT count(*) FILTER (WHERE status = 'PENDING'), count(*) FILTER (WHERE status = 'DEAD')
-                  FROM %s WHERE subscription = ? AND status IN ('PENDING', 'DEAD')""".formatted(source.tables().qualified(TableNames.DELIVERY));
         return starts.stream()
                 .map(SubscriptionStartTable.Start::subscription)
                 .distinct()
                 .filter(name -> !except.contains(name))
                 .filter(name -> call(admin ->
                         AdminCalls.isKnownToBeIdle(admin, config.namespace().executorGroup(name, source.name()))))
-                .map(name -> database.one(
+                .map(name -> database.call(
                         "counting rows of subscription " + name,
-                        count,
-                        row -> new IdleSubscription(name, row.getLong(1), row.getLong(2)),
-                        name))
+                        connection -> IdleSubscription.count(connection, source.tables(), name)))
                 .toList();
     }
 

@@ -273,8 +273,11 @@ public record StatusVerdict(Concern headline, List<Concern> others, FlowReport f
             for (IdleSubscription idle : take(
                             database(source), "The subscriptions' starts", all.idleSubscriptions(source, others))
                     .orElse(List.of())) {
-                String rows = "It has %s and %s."
-                        .formatted(Plural.of(idle.pending(), "pending event"), Plural.of(idle.dead(), "dead event"));
+                String rows = "It has %s and %s%s."
+                        .formatted(
+                                Plural.of(idle.pending(), "pending event"),
+                                Plural.of(idle.dead(), "dead event"),
+                                idle.isPartial() ? ", or more, because the inbox is too large to count whole" : "");
                 if (down.containsKey(idle.name())) {
                     concerns.replaceAll(each -> each.equals(down.get(idle.name())) ? each.adding(rows) : each);
                 } else {

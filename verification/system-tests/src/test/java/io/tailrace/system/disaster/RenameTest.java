@@ -263,6 +263,14 @@ class RenameTest {
                 .contains("handles all retained events again", RENAME);
         assertThat(pipeline.run(RENAME, REFUSED)).contains("is or was in use");
 
+        // Each of these rows takes a page.
+        assertThat(status(0)).contains("0 pending events and 1 dead event.");
+        stack.execute("""
+                ALTER TABLE tailrace.delivery SET (fillfactor = 10);
+                INSERT INTO tailrace.delivery (subscription, event_id, status, completed_at, last_error)
+                SELECT 'other', gen_random_uuid(), 'COMPLETED', now(), repeat('x', 600) FROM generate_series(1, 16000)""");
+        assertThat(status(0)).contains("0 pending events and 1 dead event, or more");
+
         pipeline.run("subscriptions forget billing");
         assertThat(status(0)).doesNotContain("forget billing");
     }
