@@ -43,7 +43,7 @@ public final class ReconcileVerb extends Verb.OnOneSource {
 
     private static final String UNREADABLE =
             "unreadable: the router or a dead letter may still have these events. If tailrace"
-                    + " verify reports a pending one as missing, give it up with: tailrace commands cancel <id> --channel %s%s";
+                    + " verify reports a pending one as missing, and names no dead letter, give it up with: tailrace commands cancel <id> --channel %s%s";
 
     @Option(
             names = "--since",

@@ -389,12 +389,13 @@ public final class StatusVerb extends Verb.WithOutput {
             Stream.of(Status.values()).forEach(status -> commands.put(status.text(), counts.count(status)));
             commands.put("states", CommandReadVerbs.byState(counts));
         });
+        // Scripts rely on a number. If it is not known, "unknown" has an entry for the commands.
         commands.put(
                 "due",
                 report.commands()
                         .value()
                         .map(counts -> counts.ready() + counts.count(RowState.RUNNING))
-                        .orElse(null));
+                        .orElse(0L));
         json.with("commands", commands);
         List<OutputRow> pauses = new ArrayList<>();
         report.pauses()

@@ -201,7 +201,8 @@ record VerifyPrinter(ResultPrinter output, boolean namesSource, String window) {
                     that had read one before it was lost receives it twice, and so does the other topic of a route with two.""", "tailrace verify " + window + source + " --resend");
             case NOT_DISPATCHED, NO_DEAD_LETTER -> new Remedy("""
                     Send the unfinished rows again. Each still takes effect once. A pending event that is still missing afterwards
-                    cannot be sent again: give it up, and free its key, with tailrace commands cancel <id> --channel <subscription>.""", "tailrace reconcile" + source);
+                    blocks its key. If it has a dead letter, run tailrace dlq replay <id> --channel <subscription>.
+                    Otherwise give it up with tailrace commands cancel <id> --channel <subscription>%s.""".formatted(source), "tailrace reconcile" + source);
             case SKIPPED ->
                 new Remedy(
                         """

@@ -106,8 +106,10 @@ public final class OverdueInboxRows extends OverdueTable {
             LOG.warn(
                     "Overdue events were not sent again, because neither the raw topic nor the outbox gives their payloads."
                             + " They stay as they are, since the router or a dead letter may have them. If 'tailrace verify' reports"
-                            + " one as missing, give it up with 'tailrace commands cancel <id> --channel {}': source={} rows={} rowId={}",
+                            + " one as missing, and names no dead letter, give it up with"
+                            + " 'tailrace commands cancel <id> --channel {} --source {}': source={} rows={} rowId={}",
                     subscription,
+                    config.source().name(),
                     config.source().name(),
                     left.size(),
                     left.get(0));

@@ -33,9 +33,6 @@ final class EventJudge {
     private static final String NAME_FORMER =
             ". Name the route's former topics with --also-topic, or its present one if it has not changed";
 
-    private static final Outcome IN_ROUTER =
-            Outcome.waiting(CHANNEL, "in the router for a destination, a retry or an earlier row of the same key");
-
     private final Look look;
     private final TopicEvidence topics;
     private final Destinations destinations;
@@ -96,15 +93,11 @@ final class EventJudge {
         return outcomes;
     }
 
-    /** Counts an event that is not in the window, if it still waits in the router or is dead. */
+    /** Counts an event that is not in the window, if it is still dead. */
     Optional<Outcome> judgeOlder(List<Fact> facts) {
-        List<Fact> traces = facts.stream()
-                .filter(fact -> fact.kind() == Kind.TOMBSTONE || fact.committed() < look.until())
-                .toList();
-        if (Fact.first(traces, Kind.STORED).isPresent()) {
-            return Optional.of(IN_ROUTER);
-        }
-        return hasDeadLetter(traces.stream()) ? Optional.of(Outcome.dead(CHANNEL)) : Optional.empty();
+        Stream<Fact> traces =
+                facts.stream().filter(fact -> fact.kind() == Kind.TOMBSTONE || fact.committed() < look.until());
+        return hasDeadLetter(traces) ? Optional.of(Outcome.dead(CHANNEL)) : Optional.empty();
     }
 
     /**
@@ -197,7 +190,8 @@ final class EventJudge {
             return Outcome.unread(CHANNEL, unread.get(), event.get(0).time());
         }
         if (Fact.first(event, Kind.STORED).isPresent()) {
-            return IN_ROUTER;
+            return Outcome.waiting(
+                    CHANNEL, "in the router for a destination, a retry or an earlier row of the same key");
         }
         long identity = event.get(0).identity();
         if (hasDeadLetter(all.stream()
@@ -217,7 +211,7 @@ final class EventJudge {
     }
 
     /** Whether the last word on the event is a dead letter. Its copies may lie in several partitions. */
-    private static boolean hasDeadLetter(Stream<Fact> facts) {
+    static boolean hasDeadLetter(Stream<Fact> facts) {
         return facts.filter(fact -> fact.kind() == Kind.DEAD_LETTER || fact.kind() == Kind.TOMBSTONE)
                 .reduce((one, next) -> one.partition() == next.partition() || next.time() >= one.time() ? next : one)
                 .filter(last -> last.kind() == Kind.DEAD_LETTER)

@@ -1,5 +1,6 @@
 package io.tailrace.operations.verify;
 
+import io.tailrace.contract.name.Topics;
 import java.time.Instant;
 import java.util.Locale;
 import java.util.UUID;
@@ -70,6 +71,11 @@ public record Finding(
 
     public Verdict verdict() {
         return fault == Fault.DOUBLED ? Verdict.DOUBLED : Verdict.MISSING;
+    }
+
+    /** A subscription's pending event blocks its key until it is replayed or cancelled, so no operator may hide it. */
+    public boolean canBeAccepted() {
+        return fault != Fault.NOT_DISPATCHED || channel.equals(Topics.COMMANDS);
     }
 
     /** What an operator accepts about this row. A further copy changes it, and so is reported again. */

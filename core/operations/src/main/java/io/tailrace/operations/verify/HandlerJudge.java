@@ -115,10 +115,15 @@ final class HandlerJudge {
 
     private Outcome judgePending(
             String channel, Fact subject, List<Fact> own, Tables.HandledRow row, Optional<Fact> unread) {
-        if (!row.waitsBecause().isEmpty()) {
+        boolean isInbox = !channel.equals(Topics.COMMANDS);
+        boolean isStored = Fact.first(own, Kind.STORED).isPresent();
+        // An event may be lost together with those before it, and the operator should learn of all at once.
+        boolean isLostBehind =
+                isInbox && row.isBehind() && subject.kind() == Kind.UNFINISHED && !isStored && unread.isEmpty();
+        if (!row.waitsBecause().isEmpty() && !isLostBehind) {
             return Outcome.waiting(channel, row.waitsBecause());
         }
-        if (Fact.first(own, Kind.STORED).isPresent()) {
+        if (isStored) {
             return Outcome.waiting(channel, "in the router for the scheduled time or a retry");
         }
         if (unread.isPresent()) {
@@ -129,6 +134,10 @@ final class HandlerJudge {
         // An action on the row, such as a replay, also travels through the WAL.
         if (engineGap.isPresent()) {
             return Outcome.beforeEngine(channel, engineGap.get(), subject.time());
+        }
+        // A failover has undone the row's death.
+        if (isInbox && EventJudge.hasDeadLetter(own.stream())) {
+            return missing(channel, subject, row, Fault.NOT_DISPATCHED, "is pending, but has a dead letter to replay");
         }
         boolean isUncaptured = channel.equals(Topics.COMMANDS)
                 && !row.isPlaced()

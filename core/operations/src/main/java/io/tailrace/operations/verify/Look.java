@@ -7,6 +7,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.EnumSet;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
 import java.util.OptionalInt;
 import java.util.Set;
@@ -47,10 +48,10 @@ final class Look implements AutoCloseable {
     private final boolean hasInboxSuspects;
     private final Ledger ledger = Ledger.byId(Ledger.MEMORY_BYTES);
     private final Map<String, Integer> suffixVersions = new HashMap<>();
+    private final Set<String> channelsWithOlderRows = new HashSet<>();
     private @Nullable Survey survey;
     private Slice slice = Slice.ALL;
     private boolean takesUnfinished;
-    private boolean hasOlderRows;
 
     private Look(Stage stage, long since, long until, Duration margin, Predicate<UUID> ids, boolean hasInboxSuspects) {
         this.stage = stage;
@@ -110,8 +111,13 @@ final class Look implements AutoCloseable {
     }
 
     /** A later copy of an event brings its inbox row into the window, which may have waited or been dead for long. */
-    long readInboxStateFrom() {
-        return hasInboxSuspects ? 0 : readStateFrom();
+    long readInboxStateFrom(String subscription) {
+        return hasInboxSuspects ? 0 : readStateFrom(subscription);
+    }
+
+    /** All channels share the changelog of the lanes. */
+    long readLanesFrom() {
+        return hasInboxSuspects || hasOlderRows() ? 0 : readFrom();
     }
 
     /** Extends this look to the rows that wait or are dead, whatever their age. */
@@ -123,14 +129,23 @@ final class Look implements AutoCloseable {
         return takesUnfinished;
     }
 
-    /** From when on to read the topics that hold waiting and dead rows. */
-    long readStateFrom() {
+    /** From when on to read the topics that hold a channel's waiting and dead rows. */
+    long readStateFrom(String channel) {
+        return hasOlderRows(channel) ? 0 : readFrom();
+    }
+
+    /** From when on to read what no table points to: the dead letters of events, and the accepted findings. */
+    long readUnlistedFrom() {
         return takesUnfinished ? 0 : readFrom();
     }
 
     /** Whether a table has an unfinished row from before the window. */
     boolean hasOlderRows() {
-        return hasOlderRows;
+        return !channelsWithOlderRows.isEmpty();
+    }
+
+    boolean hasOlderRows(String channel) {
+        return channelsWithOlderRows.contains(channel);
     }
 
     /** Whether only {@link #takeUnfinished} has brought this fact about an event. It may be of an earlier event with the id. */
@@ -184,7 +199,9 @@ final class Look implements AutoCloseable {
     }
 
     void add(Fact fact) {
-        hasOlderRows |= fact.kind() == Fact.Kind.UNFINISHED && fact.time() < since;
+        if (fact.kind() == Fact.Kind.UNFINISHED && fact.time() < since) {
+            channelsWithOlderRows.add(fact.channel());
+        }
         if (survey != null && stage == Stage.SURVEY) {
             survey.count(fact.id());
         } else if (includes(fact.id())) {

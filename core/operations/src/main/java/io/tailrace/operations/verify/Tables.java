@@ -11,6 +11,7 @@ import io.tailrace.postgres.Sql;
 import io.tailrace.postgres.StandbyNames;
 import io.tailrace.postgres.moved.MovedTableCheck;
 import java.sql.Connection;
+import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -72,6 +73,8 @@ final class Tables {
               FROM (SELECT pg_relation_size(relid) / current_setting('block_size')::bigint
                       FROM (SELECT relid FROM pg_partition_tree(?::regclass) UNION SELECT ?::regclass) tree) leaves (pages)""";
 
+    private static final String BEHIND = "for an earlier row of the same key";
+
     /** The first reason that applies. The last condition uses the partial index on key and place. */
     private static final String STATES =
             """
@@ -89,9 +92,9 @@ final class Tables {
                         WHEN EXISTS (SELECT FROM %3$s h WHERE %4$s h.ordering_key = r.ordering_key AND h.place < r.place
                                         AND h.place IS NOT NULL AND h.status IN ('PENDING', 'DEAD')
                                         AND (h.status = 'PENDING' OR h.halts))
-                             THEN 'for an earlier row of the same key'
+                             THEN '<behind>'
                         ELSE '' END
-              FROM %3$s r WHERE r.%1$s = ANY (?)""".replace("<missing>", PauseKind.MISSING.text()).replace("<broken>", PauseKind.BROKEN.text());
+              FROM %3$s r WHERE r.%1$s = ANY (?)""".replace("<behind>", BEHIND).replace("<missing>", PauseKind.MISSING.text()).replace("<broken>", PauseKind.BROKEN.text());
 
     private static final String NEVER_DUE = "greatest(r.run_at, r.not_before) = 'infinity' THEN 'without a due time'";
 
@@ -106,7 +109,12 @@ final class Tables {
      * @param isAnnounced whether Kafka has taken the request for its dead letter
      * @param waitsBecause a reason that the table shows, which completes "waiting …"; empty if there is none
      */
-    record HandledRow(String status, long version, boolean isPlaced, boolean isAnnounced, String waitsBecause) {}
+    record HandledRow(String status, long version, boolean isPlaced, boolean isAnnounced, String waitsBecause) {
+
+        boolean isBehind() {
+            return waitsBecause.equals(BEHIND);
+        }
+    }
 
     private final Connection connection;
     private final TailraceConfig config;
@@ -393,6 +401,22 @@ final class Tables {
             rows.addAll(query(sql, mapper, parameters));
         }
         return rows;
+    }
+
+    /** Like {@link #query}, for more rows than fit in memory. */
+    <T> void stream(String sql, Sql.RowMapper<T> mapper, Consumer<T> reader, Object... parameters) throws SQLException {
+        Sql.run(connection, SETTINGS);
+        try (PreparedStatement statement = connection.prepareStatement(sql)) {
+            for (int i = 0; i < parameters.length; i++) {
+                statement.setObject(i + 1, parameters[i]);
+            }
+            statement.setFetchSize(ROWS_PER_STATEMENT);
+            ResultSet row = statement.executeQuery();
+            while (row.next()) {
+                reader.accept(mapper.map(row));
+            }
+        }
+        connection.commit();
     }
 
     <T> List<T> query(String sql, Sql.RowMapper<T> mapper, Object... parameters) throws SQLException {

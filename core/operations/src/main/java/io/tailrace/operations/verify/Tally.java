@@ -138,7 +138,7 @@ final class Tally {
 
     private static Outcome unlessAccepted(Outcome outcome, Set<String> accepted) {
         Finding finding = outcome.finding();
-        if (finding == null || !accepted.contains(finding.acceptance())) {
+        if (finding == null || !finding.canBeAccepted() || !accepted.contains(finding.acceptance())) {
             return outcome;
         }
         Verdict instead = finding.verdict() == Verdict.DOUBLED ? Verdict.DELIVERED : Verdict.DISCARDED;

@@ -112,8 +112,8 @@ final class TopicEvidence {
             deletedRaw.setLogStarts(reader.logStarts(rawEvents));
         }
         readRaw(topics.rawCommands(), Topics.COMMANDS, routed);
-        readStore(StoredRowPrefix.changelog(config.namespace()), look.readInboxStateFrom(), this::waitingRow);
-        readStore(TopicOrder.dueChangelog(config), look.readStateFrom(), this::scheduledCommand);
+        readStore(StoredRowPrefix.changelog(config.namespace()), look.readLanesFrom(), this::waitingRow);
+        readStore(TopicOrder.dueChangelog(config), look.readStateFrom(Topics.COMMANDS), this::scheduledCommand);
         config.channels().forEach(this::readDeadLetters);
         config.channels().forEach(channel -> readUnread(topics.retry(channel), channel, routed));
         readUnread(topics.commands(), Topics.COMMANDS, finishedBy(Topics.COMMANDS));
@@ -255,7 +255,11 @@ final class TopicEvidence {
     }
 
     private void readDeadLetters(String channel) {
-        long from = histories.containsKey(channel) ? look.readInboxStateFrom() : look.readStateFrom();
+        long from = switch (channel) {
+            case Topics.EVENTS -> look.readUnlistedFrom();
+            case Topics.COMMANDS -> look.readStateFrom(channel);
+            default -> look.readInboxStateFrom(channel);
+        };
         read(new Range(topics.deadLetters(channel), from, Map.of(), false), List.of(channel), record -> {
             Headers headers = KafkaHeaders.fromKafka(record.headers());
             if (record.value() != null) {
@@ -267,7 +271,7 @@ final class TopicEvidence {
     }
 
     private void readUnread(String topic, String channel, Map<TopicPartition, Long> finished) {
-        read(new Range(topic, look.readStateFrom(), finished, false), List.of(channel), record -> {
+        read(new Range(topic, look.readStateFrom(channel), finished, false), List.of(channel), record -> {
             Headers headers = KafkaHeaders.fromKafka(record.headers());
             // The other records of the events' retry topic are notices, which deliver nothing.
             if (!channel.equals(Topics.EVENTS)
@@ -284,7 +288,7 @@ final class TopicEvidence {
             finishedBy(channel).keySet().stream()
                     .map(TopicPartition::topic)
                     .distinct()
-                    .filter(topic -> !topic.equals(topics.redelivery(channel)))
+                    .filter(topic -> look.hasOlderRows(channel) && !topic.equals(topics.redelivery(channel)))
                     .forEach(topic -> readUnreadBeforeWindow(topic, channel, finishedBy(channel)));
         }
     }
@@ -310,7 +314,7 @@ final class TopicEvidence {
             if (key.startsWith(accepted)) {
                 String[] parts = key.substring(accepted.length()).split("/", 2);
                 OperatorDatabase.parseUuid(parts[0])
-                        .filter(id -> record.timestamp() >= look.readStateFrom())
+                        .filter(id -> record.timestamp() >= look.readUnlistedFrom())
                         .ifPresent(id -> look.add(Fact.of(
                                 id, Kind.ACCEPTED, Topics.EVENTS, parts[parts.length - 1], record.timestamp())));
             } else if (key.startsWith(RecordedDestinations.PREFIX)) {
@@ -331,7 +335,7 @@ final class TopicEvidence {
     /** A subscription that was forgotten, and is added again under its name, starts anew. */
     private void addDiscard(String[] key, ConsumerRecord<byte[], byte[]> record) {
         if (key.length > 2
-                && record.timestamp() >= (histories.containsKey(key[1]) ? look.readInboxStateFrom() : look.readFrom())
+                && record.timestamp() >= (histories.containsKey(key[1]) ? look.readInboxStateFrom(key[1]) : look.readFrom())
                 && !Bytes.of(record.value()).utf8().split(" by=", 2)[0].contains("subscription forgotten")) {
             addEnd(Kind.CLEARED, key[1], key[2], record);
         }

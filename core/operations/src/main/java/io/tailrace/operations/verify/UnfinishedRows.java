@@ -12,6 +12,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.function.Consumer;
 
 /**
  * Adds the pending and dead rows to a look. The window misses those that are older, and the inbox rows whose events went to
@@ -29,6 +30,9 @@ final class UnfinishedRows {
             WHERE r.status IN ('PENDING', 'DEAD') AND r.place IS NOT NULL AND date_part('epoch', r.created_at) * 1000 < %s
               AND r.source = ?""";
 
+    /** The condition of both tables' partial index on key and place. */
+    private static final String INDEXED = "r.place IS NOT NULL AND (r.status = 'PENDING' OR r.halts)";
+
     private final Tables tables;
     private final TailraceConfig config;
     private final Look look;
@@ -44,27 +48,42 @@ final class UnfinishedRows {
         this.inboxTable = names.qualified(TableNames.DELIVERY);
     }
 
-    /** Reads both tables whole, because no index has all such rows. */
-    void addAll(Tally tally) throws SQLException {
+    void addAll(long scanBytes, Tally tally) throws SQLException {
         look.takeUnfinished();
-        tables.scan(
-                commandTable,
-                Long.MAX_VALUE,
-                range -> tables.query(commands() + range, this::toFact).forEach(look::add));
+        if (!read(commandTable, commands(), scanBytes, look::add)) {
+            tally.remark(
+                    "only the last %d MiB of the command table were searched for older commands that are dead without stopping their key, or pending without a place in their key's order. Add --scan to read the whole table"
+                            .formatted(scanBytes >> 20));
+        }
         Set<String> known = Set.copyOf(config.subscriptionNames());
         Map<String, Long> others = new TreeMap<>();
-        tables.scan(inboxTable, Long.MAX_VALUE, range -> {
-            for (Fact row : tables.query(inbox() + range, this::toFact, config.ceSource())) {
-                if (known.contains(row.channel())) {
-                    look.add(row);
-                } else {
-                    others.merge(row.channel(), 1L, Long::sum);
-                }
+        Consumer<Fact> ofInbox = row -> {
+            if (known.contains(row.channel())) {
+                look.add(row);
+            } else {
+                others.merge(row.channel(), 1L, Long::sum);
             }
-        });
+        };
+        if (!read(inboxTable, inbox(), scanBytes, ofInbox, config.ceSource())) {
+            tally.remark(
+                    "only the last %d MiB of the inbox were searched for older events that are dead without stopping their key. Add --scan to read the whole table"
+                            .formatted(scanBytes >> 20));
+        }
         others.forEach((name, rows) -> tally.remark(
                 "not judged, because this configuration lacks the subscription: %s of %s. See: tailrace status"
                         .formatted(Plural.of(rows, "pending or dead row"), name)));
+    }
+
+    /** Returns false if the table is too large to be searched for the rows that the index lacks. */
+    private boolean read(String table, String select, long scanBytes, Consumer<Fact> reader, Object... parameters)
+            throws SQLException {
+        String others = select + " AND (" + INDEXED + ") IS NOT TRUE";
+        boolean isWhole = tables.scan(
+                table,
+                scanBytes,
+                range -> tables.query(others + range, this::toFact, parameters).forEach(reader));
+        tables.stream(select + " AND " + INDEXED, this::toFact, reader, parameters);
+        return isWhole;
     }
 
     void add(Collection<UUID> ids) throws SQLException {

@@ -245,7 +245,7 @@ public final class Verifier {
                                 .formatted(request.scanBytes() >> 20));
             }
             if (takesUnfinished) {
-                new UnfinishedRows(tables, config, look).addAll(tally);
+                new UnfinishedRows(tables, config, look).addAll(request.scanBytes(), tally);
             }
             tables.movedTableProblems().forEach(problem -> tally.add(new Gap(problem, true)));
             for (String topic : tables.refusedTopics()) {

@@ -127,6 +127,8 @@ class KafkaLossTest {
     private void reconcile(Procedure page) throws Exception {
         page.step("reconcile");
         installation.run(page.command());
+        // This workload has no such events. VerifyLossesTest gives some up.
+        page.step("events of `emit`");
         page.end();
     }
 

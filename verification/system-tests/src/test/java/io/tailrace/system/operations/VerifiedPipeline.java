@@ -93,9 +93,13 @@ final class VerifiedPipeline implements AutoCloseable {
 
     /** Treats every table as too large to be searched. */
     VerifyReport reportWithoutScan() {
+        return reportWithoutScan(start);
+    }
+
+    VerifyReport reportWithoutScan(Instant since) {
         return new Verifier(parts.config(), Clock.systemUTC(), line -> {})
                 .run(new VerifyRequest(
-                        new TimeWindow(start, Instant.MAX),
+                        new TimeWindow(since, Instant.MAX),
                         parts.config().router().routes(),
                         Set.of(),
                         VerifyRequest.DEFAULT_PATIENCE,

@@ -44,6 +44,9 @@ class VerifyLossesTest {
 
     private static final String SET_PAYLOAD = "UPDATE tailrace.outbox SET payload = %s WHERE id = '%s'";
 
+    private static final String EMIT = """
+            SELECT tailrace.emit(event_name => '%s', ordering_key => 'order-1', payload => '{"n": 1, "%s": "mended"}')""";
+
     /** A broker that drops a transaction's marker loses or doubles the router's output in the same way. */
     @Test
     @Tag("smoke")
@@ -307,7 +310,7 @@ class VerifyLossesTest {
         }
     }
 
-    /** The router holds nothing of the event, and it is older than the window. */
+    /** The router holds nothing of the two events, and they are older than the window. */
     @Test
     @Tag("long")
     void advisedCancellationFreesKeyOfEventWithoutAnyCopy(Stack stack) throws SQLException {
@@ -315,25 +318,30 @@ class VerifyLossesTest {
                 new VerifiedPipeline(stack, settings -> settings.subscription(BILLING, "sales.*"))) {
             Topics topics = pipeline.parts.topics();
             pipeline.parts.start(PipelineStage.ROUTER, PipelineStage.ENGINE);
-            stack.execute("""
-                    SELECT tailrace.emit(event_name => '%s', ordering_key => 'order-1', payload => '{"n": 1, "unless": "never"}')""".formatted(SOLD));
-            pipeline.awaitRecords(pipeline.sales, 1);
+            stack.execute(EMIT.formatted(SOLD, "unless"), EMIT.formatted(SOLD, "unless"));
+            pipeline.awaitRecords(pipeline.sales, 2);
             pipeline.parts.stop(PipelineStage.ROUTER);
             pipeline.startExecutor();
-            pipeline.awaitRecords(topics.retry(BILLING), 1);
+            pipeline.awaitRecords(topics.retry(BILLING), 2);
             pipeline.stopExecutor();
             pipeline.skip(pipeline.parts.config().namespace().routerApplicationId(), topics.retry(BILLING));
             pipeline.deleteRecords(topics.rawEvents());
-            String verify = "verify --since " + Instant.now();
+            String lost = pipeline.app.queryString("SELECT string_agg(event_id::text, ' ') FROM tailrace.delivery");
+            Instant since = Instant.now();
+            String verify = "verify --since " + since;
             pipeline.parts.start(PipelineStage.ROUTER);
             pipeline.startExecutor();
             pipeline.app.insertEvent(SOLD, "order-1", 2);
-            pipeline.awaitRecords(topics.retry(BILLING), 2);
-            String lost = pipeline.app.queryString("SELECT event_id FROM tailrace.delivery ORDER BY place LIMIT 1");
+            pipeline.awaitRecords(topics.retry(BILLING), 3);
 
             pipeline.mend(pipeline.parts.run(verify, 1));
             String advice = pipeline.parts.run("reconcile");
-            assertThat(pipeline.parts.run(verify, 1)).contains("missing billing " + lost, "1 missing");
+            assertThat(pipeline.parts.run(verify + " --accept missing", 1))
+                    .contains("missing rows accepted: 0", "2 missing")
+                    .contains(lost.split(" ", -1));
+            VerifyReport withoutScan = pipeline.reportWithoutScan(since);
+            assertThat(withoutScan.findings()).as("the index has pending rows").hasSize(2);
+            assertThat(withoutScan.notes()).anyMatch(note -> note.contains("0 MiB of the inbox"));
             assertThat(pipeline.app.effects()).isEmpty();
             pipeline.parts.run(advice.replaceFirst("(?s).*tailrace (commands cancel [^\\n]+).*", "$1")
                     .replace("<id>", lost));
@@ -341,6 +349,42 @@ class VerifyLossesTest {
             await().atMost(TIMEOUT)
                     .until(() -> pipeline.app.effectsOf("order-1").equals(List.of(2)));
             assertThat(pipeline.parts.run(verify)).contains("Clean");
+        }
+    }
+
+    /** The update undoes the row's death, as a failover can. */
+    @Test
+    @Tag("long")
+    void advisedReplayRunsPendingEventThatOnlyItsDeadLetterHas(Stack stack) throws SQLException {
+        try (VerifiedPipeline pipeline =
+                new VerifiedPipeline(stack, settings -> settings.subscription(BILLING, "sales.*"))) {
+            pipeline.parts.start(PipelineStage.ROUTER, PipelineStage.ENGINE);
+            pipeline.startExecutor();
+            stack.execute(EMIT.formatted(SOLD, "rejectUnless"));
+            pipeline.awaitRecords(pipeline.parts.topics().deadLetters(BILLING), 1);
+            await().atMost(TIMEOUT)
+                    .until(() -> pipeline.app.queryLong("SELECT count(announced_at) FROM tailrace.delivery") == 1);
+            pipeline.stopExecutor();
+            pipeline.deleteRecords(pipeline.parts.topics().rawEvents());
+            Instant since = Instant.now();
+            assertThat(pipeline.reportWithoutScan(since).count(DEAD))
+                    .as("only a scan finds it")
+                    .isZero();
+            assertThat(pipeline.report(since, Duration.ZERO).count(DEAD)).isOne();
+            stack.execute("UPDATE tailrace.delivery SET status = 'PENDING', turn = turn - 1, announced_at = NULL");
+            String id = pipeline.app.queryString("SELECT event_id FROM tailrace.delivery");
+            pipeline.app.switchOn("mended");
+            pipeline.startExecutor();
+
+            pipeline.parts.run("reconcile");
+            String advice = pipeline.parts.run("verify --since " + since, 1);
+            assertThat(advice).contains("missing billing " + id, "has a dead letter to replay");
+            pipeline.parts.run(advice.replaceFirst("(?s).*tailrace (dlq replay [^.]+).*", "$1")
+                    .replace("<id>", id)
+                    .replace("<subscription>", BILLING));
+
+            await().atMost(TIMEOUT)
+                    .until(() -> pipeline.app.effectsOf("order-1").equals(List.of(1)));
         }
     }
 
