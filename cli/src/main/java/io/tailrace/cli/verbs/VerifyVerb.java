@@ -70,8 +70,9 @@ public final class VerifyVerb extends Verb.WithOutput {
             paramLabel = "<time>",
             defaultValue = "1h",
             converter = TimeWindowOptions.TimeConverter.class,
-            description = "Rows inserted, captured or delivered since an instant, a date or an age (default: 1h). Commands"
-                    + " and inbox rows that wait or are dead are judged whatever their age.")
+            description =
+                    "Rows inserted, captured or delivered since an instant, a date or an age (default: 1h). Commands"
+                            + " and inbox rows that wait or are dead are judged whatever their age.")
     private Instant since = Instant.EPOCH;
 
     @Option(
@@ -91,8 +92,9 @@ public final class VerifyVerb extends Verb.WithOutput {
 
     @Option(
             names = "--scan",
-            description = "Scan whole tables for uncaptured or unfinished rows that no index finds. By default, only 256 MiB"
-                    + " of each table are scanned for them.")
+            description =
+                    "Scan whole tables for uncaptured or unfinished rows that no index finds. By default, only 256 MiB"
+                            + " of each table are scanned for them.")
     private boolean scan;
 
     @Option(

@@ -76,8 +76,7 @@ final class Tables {
     private static final String BEHIND = "for an earlier row of the same key";
 
     /** The first reason that applies. The last condition uses the partial index on key and place. */
-    private static final String STATES =
-            """
+    private static final String STATES = """
             WITH paused AS MATERIALIZED (SELECT name, kind FROM %5$s)
             SELECT r.%1$s, r.status, r.xmin::text::bigint, r.place IS NOT NULL, r.announced_at IS NOT NULL,
                    CASE WHEN r.status <> 'PENDING' THEN ''
@@ -94,7 +93,9 @@ final class Tables {
                                         AND (h.status = 'PENDING' OR h.halts))
                              THEN '<behind>'
                         ELSE '' END
-              FROM %3$s r WHERE r.%1$s = ANY (?)""".replace("<behind>", BEHIND).replace("<missing>", PauseKind.MISSING.text()).replace("<broken>", PauseKind.BROKEN.text());
+              FROM %3$s r WHERE r.%1$s = ANY (?)""".replace("<behind>", BEHIND)
+            .replace("<missing>", PauseKind.MISSING.text())
+            .replace("<broken>", PauseKind.BROKEN.text());
 
     private static final String NEVER_DUE = "greatest(r.run_at, r.not_before) = 'infinity' THEN 'without a due time'";
 

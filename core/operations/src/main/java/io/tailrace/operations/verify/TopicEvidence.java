@@ -335,7 +335,8 @@ final class TopicEvidence {
     /** A subscription that was forgotten, and is added again under its name, starts anew. */
     private void addDiscard(String[] key, ConsumerRecord<byte[], byte[]> record) {
         if (key.length > 2
-                && record.timestamp() >= (histories.containsKey(key[1]) ? look.readInboxStateFrom(key[1]) : look.readFrom())
+                && record.timestamp()
+                        >= (histories.containsKey(key[1]) ? look.readInboxStateFrom(key[1]) : look.readFrom())
                 && !Bytes.of(record.value()).utf8().split(" by=", 2)[0].contains("subscription forgotten")) {
             addEnd(Kind.CLEARED, key[1], key[2], record);
         }
