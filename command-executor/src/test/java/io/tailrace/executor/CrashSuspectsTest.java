@@ -199,7 +199,7 @@ class CrashSuspectsTest {
             assertThat(shop.row(id)).containsEntry("turn", "2");
             // The answer is RUNNING while the executor's repeated claim holds the row.
             shop.awaitCount(
-                    "SELECT count(*) FROM tailrace.schedule_command('ship', 'once', 'ignore')"
+                    "SELECT count(*) FROM tailrace.schedule_command('ship', 'once', 'ignore', tenant_id => 'acme')"
                             + " WHERE outcome = 'IGNORED' AND scheduled = '" + id + "'",
                     1);
             first.close();
