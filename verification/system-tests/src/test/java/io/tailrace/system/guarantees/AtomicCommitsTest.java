@@ -23,6 +23,8 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -49,43 +51,53 @@ class AtomicCommitsTest {
                 FOR EACH ROW WHEN (NEW.status = 'COMPLETED') EXECUTE FUNCTION app.record()""";
 
     private final List<UUID> inserted = new ArrayList<>();
+    private Stack stack;
+    private String foreignTopic;
     private TestApplication app;
     private TestPipeline pipeline;
     private TopicCollector routed;
 
-    @Test
-    void noCommitCanBeCutInTwo(Stack stack) throws Exception {
+    @BeforeEach
+    void start(Stack given) throws SQLException {
+        stack = given;
         app = TestApplication.create(stack);
-        String foreign = stack.createTopic("crm", 1);
-        try (Admin admin = stack.admin();
-                TestPipeline parts = TestPipeline.migrated(
-                        stack,
-                        settings -> settings.route("shop.*")
-                                .with("topics.partitions", "1")
-                                .subscription(BillingHandler.BILLING, "crm.*")
-                                .with("inbound.crm.topics", foreign)
-                                .with("inbound.crm.event-name", "crm.changed")
-                                .kafkaProperty("interceptor.classes", TransactionCutter.class.getName()));
-                TopicCollector destination = TopicCollector.of(stack, parts.destination("shop"))) {
-            pipeline = parts;
-            routed = destination;
-            stack.execute(RECORD_TRANSACTIONS);
-            pipeline.start(PipelineStage.ROUTER, PipelineStage.ENGINE);
-            pipeline.launch(
-                    PipelineStage.EXECUTOR,
-                    pipeline.newExecutor(
-                            Handlers.builder().add(new BillingHandler()).build()));
-            String raw = pipeline.topics().rawEvents();
+        foreignTopic = stack.createTopic("crm", 1);
+        pipeline = TestPipeline.migrated(
+                stack,
+                settings -> settings.route("shop.*")
+                        .with("topics.partitions", "1")
+                        .subscription(BillingHandler.BILLING, "crm.*")
+                        .with("inbound.crm.topics", foreignTopic)
+                        .with("inbound.crm.event-name", "crm.changed")
+                        .kafkaProperty("interceptor.classes", TransactionCutter.class.getName()));
+        routed = TopicCollector.of(stack, pipeline.destination("shop"));
+        stack.execute(RECORD_TRANSACTIONS);
+        pipeline.start(PipelineStage.ROUTER, PipelineStage.ENGINE);
+        Handlers handlers = Handlers.builder().add(new BillingHandler()).build();
+        pipeline.launch(PipelineStage.EXECUTOR, pipeline.newExecutor(handlers));
+    }
 
-            // Loses the rows if the position commits first, and doubles them if the records do.
+    @AfterEach
+    void stop() {
+        routed.close();
+        pipeline.close();
+    }
+
+    @Test
+    void noCommitCanBeCutInTwo() throws Exception {
+        String raw = pipeline.topics().rawEvents();
+        String destination = pipeline.destination("shop");
+        try (Admin admin = stack.admin()) {
+            // The first cut loses the rows if the position commits first, and the second doubles them if the records
+            // do.
             cutEngine(TransactionCutter.cutAt(admin, raw));
             cutEngine(TransactionCutter.cutAt(admin, raw, pipeline.topics().positions()));
-            insertUntilCut(TransactionCutter.cutAt(admin, parts.destination("shop"), parts.destination("shop")));
-
-            assertEachEventOnce();
-            send(stack, foreign);
-            assertReceivedAndHandledAtomically();
+            insertUntilCut(TransactionCutter.cutAt(admin, destination, destination));
         }
+        assertEachEventOnce();
+
+        sendForeignRecord();
+        assertReceivedAndHandledAtomically();
     }
 
     private void cutEngine(CompletableFuture<Void> cut) throws SQLException {
@@ -118,12 +130,12 @@ class AtomicCommitsTest {
         return app.queryLong("SELECT xid FROM app.write WHERE target = '%s' ORDER BY seq LIMIT 1".formatted(table));
     }
 
-    private static void send(Stack stack, String topic) throws Exception {
+    private void sendForeignRecord() throws Exception {
         try (KafkaProducer<byte[], byte[]> producer = new KafkaProducer<>(
                 Map.of("bootstrap.servers", stack.bootstrapServers()),
                 new ByteArraySerializer(),
                 new ByteArraySerializer())) {
-            producer.send(new ProducerRecord<>(topic, "{}".getBytes(StandardCharsets.UTF_8)))
+            producer.send(new ProducerRecord<>(foreignTopic, "{}".getBytes(StandardCharsets.UTF_8)))
                     .get();
         }
     }

@@ -43,7 +43,6 @@ import org.slf4j.LoggerFactory;
 class InboundAdviceTest {
 
     private static final String ADVISED_ID = "[Ss]et inbound\\.shop\\.event-id to (\\w+)";
-    private static final IntFunction<String> NO_ID = n -> "";
 
     private final Instant sent = Instant.now().minus(Duration.ofHours(1)).truncatedTo(ChronoUnit.MILLIS);
 
@@ -90,7 +89,7 @@ class InboundAdviceTest {
         String plain = stack.createTopic("plain", 1);
         String identified = stack.createTopic("identified", 1);
         try (VerifiedPipeline pipeline = receiving(stack, plain + "," + identified)) {
-            send(pipeline, plain, NO_ID, 1, 2);
+            send(pipeline, plain, n -> "", 1, 2);
             send(pipeline, identified, Integer::toString, 1, 2);
             awaitEffects(pipeline, plain, 1, 2);
             awaitEffects(pipeline, identified, 1, 2);
@@ -100,7 +99,7 @@ class InboundAdviceTest {
                     pipeline.admin.deleteTopics(List.of(plain, identified)).all());
             await().atMost(TIMEOUT)
                     .untilAsserted(() -> assertThat(stack.topics()).doesNotContain(plain, identified));
-            send(pipeline, stack.createTopic("plain", 1), NO_ID, 1, 2, 3);
+            send(pipeline, stack.createTopic("plain", 1), n -> "", 1, 2, 3);
             send(pipeline, stack.createTopic("identified", 1), Integer::toString, 1, 2, 3);
             pipeline.startExecutor();
             await().atMost(TIMEOUT)
