@@ -102,6 +102,8 @@ class UpkeepFailureTest {
     private static TailraceConfig setUpOverdueEvent(Stack stack) throws Exception {
         TableFixture tables = TableFixture.on(stack);
         tables.insertInbox("billing", 1, "k", 7, "NULL", 0);
+        stack.execute("INSERT INTO tailrace.outbox (id, event_name, ordering_key)"
+                + " SELECT event_id, event_name, ordering_key FROM tailrace.delivery");
         return tables.config.subscribing(List.of(new SubscriptionConfig("billing", List.of("a.*"))));
     }
 
