@@ -301,7 +301,11 @@ class DocumentedCommandsTest {
                 new ArrayList<>(List.of(PROJECT_ROOT.resolve("README.md"), PROJECT_ROOT.resolve("CHANGELOG.md")));
         for (String directory : List.of("docs", "connect-config", "deploy")) {
             try (Stream<Path> files = Files.walk(PROJECT_ROOT.resolve(directory))) {
-                files.filter(file -> file.toString().endsWith(".md")).sorted().forEach(documents::add);
+                files.filter(file -> file.toString().endsWith(".md"))
+                        // A build of the packages leaves a copy of the manual there.
+                        .filter(file -> !file.startsWith(PROJECT_ROOT.resolve("deploy/packages/target")))
+                        .sorted()
+                        .forEach(documents::add);
             }
         }
         return documents;
