@@ -57,6 +57,9 @@ missing_packages() {
         has node || echo nodejs
         [ -x /usr/bin/gunicorn ] || echo gunicorn
     fi
+    if wanted long-changes || module_runs KafkaLossTest; then
+        has jq || echo jq
+    fi
     if wanted examples; then
         has kcat || echo kcat
     fi

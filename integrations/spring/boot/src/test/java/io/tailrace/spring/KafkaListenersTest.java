@@ -23,12 +23,15 @@ import java.util.logging.Logger;
 import java.util.logging.SimpleFormatter;
 import javax.sql.DataSource;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -254,6 +257,35 @@ class KafkaListenersTest {
     }
 
     @Test
+    @Tag("long")
+    void advisedOffsetsRepeatAndSkipWhatTheLogSays(Stack stack) {
+        try (var producer = producer(stack, Map.of())) {
+            send(producer, order(1), "ce_type=sales.paid");
+            send(producer, null, "ce_type=sales.paid");
+            send(producer, order(2), "ce_type=sales.paid");
+            send(producer, order(3), "ce_type=sales.placed.v3");
+            send(producer, order(4), "ce_type=sales.paid");
+        }
+        var listener = new Typed();
+        var application = application(stack)
+                .withBean(ObjectMapper.class, ObjectMapper::new)
+                .withBean(Typed.class, () -> listener);
+        Runnable readUntilItWaits = () -> {
+            log.clear();
+            application.run(context -> await().atMost(PATIENCE).until(() -> log.size() > 1));
+        };
+
+        readUntilItWaits.run();
+        moveGroup(stack, loggedOffset("reset the group to that offset"));
+        readUntilItWaits.run();
+        assertThat(log.get(0)).contains("skipped the record");
+        moveGroup(stack, loggedOffset("move the group past that offset") + 1);
+        application.run(context -> awaitCommit(stack, "typed", 5));
+
+        assertThat(listener.seen).containsExactly(new Paid(1), new Paid(2), new Paid(2), new Paid(4));
+    }
+
+    @Test
     void waitsAtAnEncodedRecordAndSaysWhatReadsIt(Stack stack) {
         try (var producer = producer(stack, Map.of())) {
             send(producer, order(1), "ce_type=sales.paid", "tailrace-encoded=application/json");
@@ -348,6 +380,21 @@ class KafkaListenersTest {
                         "topic=" + topic,
                         "spring.kafka.bootstrap-servers=" + stack.bootstrapServers(),
                         "spring.kafka.consumer.fetch-max-wait=20ms");
+    }
+
+    private long loggedOffset(String advice) {
+        String line =
+                log.stream().filter(each -> each.contains(advice)).findFirst().orElseThrow();
+        return Long.parseLong(line.replaceFirst("(?s).*offset=(\\d+).*", "$1"));
+    }
+
+    private void moveGroup(Stack stack, long offset) {
+        try (var admin = stack.admin()) {
+            var offsets = Map.of(new TopicPartition(topic, 0), new OffsetAndMetadata(offset));
+            assertThat(admin.alterConsumerGroupOffsets(topic + ".typed", offsets)
+                            .all())
+                    .succeedsWithin(PATIENCE);
+        }
     }
 
     private void awaitCommit(Stack stack, String group, long offset) {

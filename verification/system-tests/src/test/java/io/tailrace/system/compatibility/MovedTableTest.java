@@ -90,7 +90,19 @@ class MovedTableTest {
 
             stack.reader().awaitCount(1, TIMEOUT, pipeline.topics().rawEvents());
             assertThat(pipeline.run("db check")).contains("pg_drop_replication_slot", "DROP PUBLICATION events");
-            assertThat(pipeline.run(debezium.moveIn("events"))).contains("DROP PUBLICATION events");
+            String cleanUp =
+                    pipeline.run(debezium.moveIn("events")).replaceFirst("(?s).*only then run: ([^\n]*).*", "$1");
+            assertThat(cleanUp).contains("pg_drop_replication_slot", "DROP PUBLICATION events");
+
+            pipeline.stop(PipelineStage.ENGINE);
+            stack.execute("INSERT INTO events VALUES (2, 'orders', 'k')", cleanUp);
+            stack.execute("INSERT INTO events VALUES (3, 'orders', 'k')");
+            String topic = stack.createTopic("orders", 1);
+            pipeline.start(PipelineStage.ROUTER, PipelineStage.ENGINE);
+            assertThat(stack.reader().awaitCount(3, TIMEOUT, topic))
+                    .map(record -> String.valueOf(TopicReader.header(record, "id")))
+                    .containsExactly("1", "2", "3");
+            assertThat(pipeline.run("db check")).doesNotContain("DROP PUBLICATION");
         }
     }
 

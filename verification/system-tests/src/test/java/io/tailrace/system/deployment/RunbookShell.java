@@ -2,6 +2,7 @@ package io.tailrace.system.deployment;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tailrace.system.fixture.KafkaTools;
 import io.tailrace.system.fixture.RepositoryFiles;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -16,8 +17,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.apache.kafka.common.utils.internals.Exit;
-import org.apache.kafka.tools.TopicCommand;
 
 /**
  * Types the commands of a runbook into a drill's installation. Verbs and Kafka's tool run in this JVM; JDBC, an HTTP
@@ -80,7 +79,10 @@ final class RunbookShell {
                         String.join(" ", arguments), Objects.requireNonNullElse(nextExitCodes.remove(line), 0));
             case "psql" -> psql(arguments);
             case "curl" -> curl(arguments);
-            case "kafka-topics.sh" -> kafkaTopics(arguments);
+            case "kafka-topics.sh" -> {
+                KafkaTools.run(String.join(" ", words));
+                yield "";
+            }
             case "systemctl" -> systemctl(arguments);
             case "df" -> execute(words);
             default -> throw new AssertionError("The drills cannot run: " + line);
@@ -113,17 +115,6 @@ final class RunbookShell {
     private String curl(List<String> arguments) throws IOException, InterruptedException {
         assertThat(arguments).containsExactly("-s", "localhost:9464/health/ready");
         return installation.readiness().body();
-    }
-
-    private static String kafkaTopics(List<String> arguments) {
-        Exit.setExitProcedure((code, message) ->
-                assertThat(code).as("kafka-topics.sh %s", arguments).isZero());
-        try {
-            TopicCommand.main(arguments.toArray(String[]::new));
-            return "";
-        } finally {
-            Exit.resetExitProcedure();
-        }
     }
 
     private String systemctl(List<String> arguments) {

@@ -171,6 +171,41 @@ class ClusterMoveTest {
     }
 
     @Test
+    void acceptedLossOfPayloadsTakesOnlyTheEventThatNoTableHas(Stack stack, @TempDir Path directory) throws Exception {
+        try (MovingShop shop = shop(stack, directory, settings -> settings.secret("events", "sales.*", "card"))) {
+            TestPipeline pipeline = shop.pipeline;
+            start(pipeline);
+            shop.writePayment("stored", ",\"rejectUnless\":\"mended\"");
+            shop.emit("emitted", ",\"card\":\"x\",\"rejectUnless\":\"mended\"");
+            shop.writePayment("stored", "");
+            shop.writePayment("emitted", "");
+            shop.awaitFlow();
+            awaitUntil("both events are dead", () -> pipeline.deadLetters().list(BILLING, DeadLetterFilter.ALL).size() == 2);
+            String move = shop.useNewCluster();
+            shop.awaitDrained(move + " --dry-run");
+            pipeline.stop(PipelineStage.ENGINE).stop(PipelineStage.EXECUTOR).stop(PipelineStage.ROUTER);
+
+            String refusal = pipeline.run(move, 3);
+            pipeline.run(move + refusal.replaceFirst("(?s).*With( --\\S+) they move anyway.*", "$1"));
+            start(pipeline);
+            shop.app.switchOn("mended");
+            pipeline.run("dlq replay --key stored");
+            pipeline.run("dlq replay --key emitted");
+            awaitUntil(
+                    "the event without a payload is dead again",
+                    () -> pipeline.deadLetters().list(BILLING, DeadLetterFilter.ALL).stream()
+                            .anyMatch(letter -> !letter.reason().equals("rejected")));
+            pipeline.run("dlq discard --key emitted --why lost");
+
+            awaitUntil(
+                    "the other events are handled",
+                    () -> shop.app.numberedEffects(BILLING).size() >= 4);
+            assertThat(shop.app.effectsOf("stored")).containsExactly(1, 3);
+            assertThat(shop.app.effectsOf("emitted")).containsExactly(4);
+        }
+    }
+
+    @Test
     void formerNameOfASubscriptionIsNoObstacle(Stack stack, @TempDir Path directory) throws Exception {
         try (MovingShop shop = shop(stack, directory, settings -> settings)) {
             TestPipeline pipeline = shop.pipeline;

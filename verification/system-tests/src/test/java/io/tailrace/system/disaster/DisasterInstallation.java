@@ -123,6 +123,10 @@ final class DisasterInstallation implements AutoCloseable {
         return pipeline.run(settings -> settings.with("source.user", role), arguments, exitCode);
     }
 
+    void runScript(String script) throws IOException, InterruptedException {
+        pipeline.runScript(script);
+    }
+
     List<DeadLetter> deadLetters(String channel) {
         return pipeline.deadLetters().list(channel, DeadLetterFilter.ALL);
     }

@@ -10,6 +10,7 @@ import io.tailrace.system.fixture.PipelineStage;
 import io.tailrace.system.fixture.SteeredHandlers.Behaviour;
 import io.tailrace.testkit.KafkaServer;
 import java.nio.file.Path;
+import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.clients.admin.Admin;
@@ -62,11 +63,17 @@ class KafkaLossTest {
     @Tag("long")
     void lossWhilePartsAreStopped() throws Exception {
         blockKeys("stopped", "retrying");
+        workload.handlers.set("emitted", Behaviour.FAIL);
+        workload.database.execute("SELECT tailrace.emit('sales.placed', 'emitted', '{\"n\":1}')");
+        workload.write("emitted", 2);
+        awaitUntil("both events wait", () -> countInInbox("ordering_key = 'emitted' AND place IS NOT NULL") == 2);
         installation.stop(PipelineStage.values());
         replaceBroker();
+        workload.handlers.set("emitted", Behaviour.SUCCEED);
 
         Procedure page = recover();
         reconcile(page);
+        giveUpLostEvent(page);
         finish("Kafka's data is lost", "stopped", "retrying");
     }
 
@@ -127,9 +134,23 @@ class KafkaLossTest {
     private void reconcile(Procedure page) throws Exception {
         page.step("reconcile");
         installation.run(page.command());
-        // This workload has no such events. VerifyLossesTest gives some up.
         page.step("events of `emit`");
         page.end();
+    }
+
+    /** The script must cancel the event of {@code emit}, and none of those that wait, fail or are dead. */
+    private void giveUpLostEvent(Procedure page) throws Exception {
+        workload.awaitLoadHandled();
+        assertThat(workload.effects(DisasterWorkload.BILLING)).doesNotContain("emitted/2");
+
+        installation.runScript(page.script());
+
+        assertThat(countInInbox("status = 'CANCELLED'")).isOne();
+        workload.awaitHandled("emitted", 2);
+    }
+
+    private long countInInbox(String condition) throws SQLException {
+        return workload.database.number("SELECT count(*) FROM tailrace.delivery WHERE " + condition);
     }
 
     /** The event has a new offset in the raw topic, and its old place in the inbox. */

@@ -16,8 +16,10 @@ final class Procedure {
     private static final Pattern STEP = Pattern.compile("(?m)^\\d+\\. (.+)$");
     private static final Pattern COMMAND = Pattern.compile("`((?:tailrace|SELECT|ALTER) [^`]+)`");
     private static final Pattern SETTING = Pattern.compile("`(\\w+ = [^`]+)`");
+    private static final Pattern SCRIPT = Pattern.compile("(?ms)^```sh\n(.*?)^```");
     private static final Pattern REPORT = Pattern.compile("reports that [^`]*`([^`]+)`");
 
+    private final String section;
     private final Deque<String> steps;
     private final Deque<String> commands = new ArrayDeque<>();
     private String current = "";
@@ -31,7 +33,8 @@ final class Procedure {
                 Pattern.compile("(?ms)^(##+) " + Pattern.quote(heading) + "$(.*?)(?=^(?:##|\\1) |\\z)"),
                 Files.readString(Repository.path(page)));
         assertThat(sections).as("the section '%s'", heading).hasSize(1);
-        steps = new ArrayDeque<>(matches(STEP, sections.get(0)));
+        section = sections.get(0);
+        steps = new ArrayDeque<>(matches(STEP, section));
     }
 
     /** Begins the next step, which must give the instructions that the test then follows. */
@@ -61,6 +64,11 @@ final class Procedure {
     /** The words that the step quotes from a verb's output. */
     String report() {
         return matches(REPORT, current).get(0);
+    }
+
+    /** The section's first block of shell commands. */
+    String script() {
+        return matches(SCRIPT, section).get(0);
     }
 
     void end() {

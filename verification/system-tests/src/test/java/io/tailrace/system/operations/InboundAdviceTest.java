@@ -16,8 +16,10 @@ import io.tailrace.broker.client.ClientSettings;
 import io.tailrace.broker.client.KafkaClients;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.operations.inbound.InboundSeek;
+import io.tailrace.system.fixture.PipelineSettings;
 import io.tailrace.system.fixture.PipelineStage;
 import io.tailrace.testkit.RealParts;
+import io.tailrace.testkit.RegistryServer;
 import io.tailrace.testkit.Stack;
 import java.sql.SQLException;
 import java.time.Clock;
@@ -29,6 +31,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.IntFunction;
+import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.apache.kafka.clients.producer.KafkaProducer;
@@ -132,6 +135,56 @@ class InboundAdviceTest {
         }
     }
 
+    /** Read with the second schema, the unread record of the first would take effect with the number 7. */
+    @Test
+    void theAdviceOnAReusedSchemaIdMisreadsNoRecord(Stack stack) throws SQLException {
+        String topic = stack.createTopic("sender", 1);
+        RegistryServer registry = RegistryServer.shared();
+        String url = registry.url().toString();
+        byte id = registerAsFirst(registry, "n", "fail");
+        try (VerifiedPipeline pipeline =
+                receiving(stack, topic, settings -> settings.with("contracts.registry.url", url).with("inbound.shop.encoding", "registry"))) {
+            sendAvro(pipeline, topic, 1, id, 1, 0);
+            awaitEffects(pipeline, topic, 1);
+            pipeline.stopExecutor();
+            sendAvro(pipeline, topic, 2, id, 0, 7);
+            assertThat(registerAsFirst(registry, "fail", "n")).isEqualTo(id);
+            sendAvro(pipeline, topic, 3, id, 0, 3);
+            pipeline.startExecutor();
+            await().atMost(TIMEOUT)
+                    .untilAsserted(
+                            () -> assertThat(pipeline.app.queryString("SELECT waiting FROM tailrace.inbound_position"))
+                                    .contains("a seek past them", "another name of its host"));
+
+            pipeline.parts.run("subscriptions seek shop --to " + sent.plusMillis(3));
+            pipeline.stopExecutor();
+            pipeline.parts.configure(
+                    settings -> settings.with("contracts.registry.url", url.replace("127.0.0.1", "localhost")));
+            pipeline.startExecutor();
+
+            awaitEffects(pipeline, topic, 1, 3);
+        }
+    }
+
+    /** Empties the registry, and returns the id that it then gives to a record of two numbers. */
+    private static byte registerAsFirst(RegistryServer registry, String first, String second) {
+        registry.restartEmpty();
+        String schema = """
+                {"type": "record", "name": "Job", "fields": [{"name": "%s", "type": "int"}, {"name": "%s", "type": "int"}]}""".formatted(first, second);
+        String body = "{\"schema\": \"%s\"}".formatted(schema.replace("\"", "\\\""));
+        return Byte.parseByte(find("(\\d+)", registry.call("POST", "/subjects/reused/versions", body)));
+    }
+
+    /** Avro writes a small number as one byte of twice its value. */
+    private void sendAvro(VerifiedPipeline pipeline, String topic, int n, byte id, int first, int second) {
+        byte[] value = {0, 0, 0, 0, id, (byte) (2 * first), (byte) (2 * second)};
+        try (KafkaProducer<byte[], byte[]> producer = KafkaClients.producer(
+                ClientSettings.producer(pipeline.parts.config().kafka()))) {
+            AdminCalls.await(producer.send(
+                    new ProducerRecord<>(topic, 0, sent.toEpochMilli() + n, topic.getBytes(UTF_8), value)));
+        }
+    }
+
     /** The inbox has forgotten the first record at the refusal, and the second one a minute later. */
     private void assertThatSkipStaysValidWhileInboxForgets(VerifiedPipeline pipeline, String topic) {
         TailraceConfig config = pipeline.parts.config();
@@ -148,9 +201,15 @@ class InboundAdviceTest {
     }
 
     private static VerifiedPipeline receiving(Stack stack, String topics) throws SQLException {
+        return receiving(stack, topics, settings -> settings);
+    }
+
+    private static VerifiedPipeline receiving(Stack stack, String topics, UnaryOperator<PipelineSettings> change)
+            throws SQLException {
         VerifiedPipeline pipeline = new VerifiedPipeline(
                 stack,
-                settings -> settings.subscription(BILLING, SOLD)
+                settings -> change.apply(settings)
+                        .subscription(BILLING, SOLD)
                         .with("inbound.shop.topics", topics)
                         .with("inbound.shop.event-name", SOLD));
         pipeline.parts.start(PipelineStage.ROUTER, PipelineStage.ENGINE);

@@ -14,6 +14,7 @@ import io.tailrace.executor.handler.EventHandler;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.handler.Result;
 import io.tailrace.system.fixture.BillingHandler;
+import io.tailrace.system.fixture.KafkaTools;
 import io.tailrace.system.fixture.PipelineSettings;
 import io.tailrace.system.fixture.PipelineStage;
 import io.tailrace.testkit.RealParts;
@@ -25,6 +26,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.UnaryOperator;
+import java.util.regex.Pattern;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
@@ -229,9 +231,16 @@ class InboundBeginningTest {
             assertThat(pipeline.parts.run(SEEK + "group:", 2)).contains("id is missing");
             assertThat(pipeline.parts.run(SEEK + group, 3)).contains("has no offsets for");
             other.commitSync(Map.of(new TopicPartition(topic, 0), new OffsetAndMetadata(3)));
-            assertThat(pipeline.parts.run(SEEK + group, 3))
-                    .contains("holds 0 to 2", "has no offset in " + topic + "-1");
+            String refusal = pipeline.parts.run(SEEK + group, 3);
+            assertThat(refusal).contains("holds 0 to 2", "has no offset in " + topic + "-1");
             assertThat(pipeline.app.queryString(OFFSETS)).isEqualTo("null");
+
+            Pattern.compile("(kafka-consumer-groups.sh .*? --execute), with (--[a-z-]+)")
+                    .matcher(refusal.replace("<broker>", stack.bootstrapServers()))
+                    .results()
+                    .forEach(advice -> KafkaTools.run(advice.group(1) + " " + advice.group(2)));
+            seek(pipeline, group, "0 0 0");
+            stack.execute("DELETE FROM tailrace.inbound_position; DELETE FROM tailrace.inbound_start");
 
             other.commitSync(Map.of(
                     new TopicPartition(topic, 0),

@@ -12,6 +12,7 @@ import static org.awaitility.Awaitility.await;
 import io.tailrace.broker.client.AdminCalls;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.operations.verify.VerifyRecords;
+import io.tailrace.system.fixture.KafkaTools;
 import io.tailrace.system.fixture.PipelineStage;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
@@ -22,12 +23,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
-import org.apache.kafka.clients.consumer.OffsetAndMetadata;
-import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -107,16 +104,7 @@ class RemovedRecordsTest {
             Throwable refusal = catchThrowable(pipeline::startExecutor);
             pipeline.stopExecutor();
             assertThat(refusal).hasMessageContaining("run tailrace verify");
-            Matcher reset = Pattern.compile("--group (\\S+) --topic (\\S+):0 --reset-offsets --to-offset (\\d+)")
-                    .matcher(String.valueOf(refusal.getMessage()));
-            assertThat(reset.find()).isTrue();
-            AdminCalls.await(pipeline.admin
-                    .alterConsumerGroupOffsets(
-                            reset.group(1),
-                            Map.of(
-                                    new TopicPartition(reset.group(2), 0),
-                                    new OffsetAndMetadata(Long.parseLong(reset.group(3)))))
-                    .all());
+            KafkaTools.run(String.valueOf(refusal.getMessage()).replaceFirst("(?s).*To reset: ", ""));
             pipeline.startExecutor();
             await().atMost(TIMEOUT).until(() -> pipeline.report().findings().size() == 2);
             pipeline.mend(pipeline.expectWrong("missing commands", lost));
