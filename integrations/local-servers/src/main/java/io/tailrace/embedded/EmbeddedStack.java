@@ -10,11 +10,6 @@ import org.jspecify.annotations.Nullable;
 /** An embedded PostgreSQL and Kafka broker that start in parallel and close together. */
 public record EmbeddedStack(EmbeddedPostgres postgres, EmbeddedBroker broker) implements AutoCloseable {
 
-    /** Starts both on free ports with temporary data. They stop at the latest when the JVM exits. */
-    public static EmbeddedStack start() {
-        return start(EmbeddedPostgres.builder(), EmbeddedBroker.builder());
-    }
-
     /** Starts both with their data in the subdirectories {@code postgres} and {@code kafka}. Port 0 selects a free port. */
     public static EmbeddedStack start(Path directory, int postgresPort, int brokerPort, boolean stopOnExit) {
         return start(

@@ -100,13 +100,6 @@ public final class LimitedBroker implements AutoCloseable {
         return this;
     }
 
-    /** The logins since the limit was set, including the refused ones. */
-    public int logins() {
-        synchronized (limits) {
-            return limits.logins;
-        }
-    }
-
     public int refusedLogins() {
         synchronized (limits) {
             return limits.refusedLogins;

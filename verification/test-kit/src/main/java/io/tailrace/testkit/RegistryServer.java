@@ -70,11 +70,6 @@ public final class RegistryServer {
         proxy.resume();
     }
 
-    /** Returns the proxy, for other faults of the network. */
-    public TcpProxy proxy() {
-        return proxy;
-    }
-
     /** Restarts the registry without any schema, so that it gives out the same ids again. As slow as the first start. */
     public synchronized void restartEmpty() {
         process.kill();

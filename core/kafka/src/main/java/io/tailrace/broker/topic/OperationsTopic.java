@@ -43,10 +43,6 @@ public record OperationsTopic(KafkaConfig kafka, String name) {
         this(config.kafka(), config.topicNames().operations());
     }
 
-    Optional<String> get(String key) {
-        return Optional.ofNullable(read(key).get(""));
-    }
-
     /** Returns the current entries whose keys start with the prefix. The returned keys omit the prefix. */
     public Map<String, String> read(String prefix) {
         return read(prefix, follower -> follower.read(kafka, prefix));

@@ -59,11 +59,6 @@ public final class Rates {
         return rate(Reporter.ROUTER, Subject.NONE::equals);
     }
 
-    /** Rows of all channels that the executors completed. */
-    public OptionalDouble handled() {
-        return rate(Reporter.EXECUTOR, any -> true);
-    }
-
     /** Rows of one channel that were delivered or completed. */
     public OptionalDouble finished(String channel) {
         return rate(

@@ -180,7 +180,12 @@ class ClusterMoveTest {
             shop.writePayment("stored", "");
             shop.writePayment("emitted", "");
             shop.awaitFlow();
-            awaitUntil("both events are dead", () -> pipeline.deadLetters().list(BILLING, DeadLetterFilter.ALL).size() == 2);
+            awaitUntil(
+                    "both events are dead",
+                    () -> pipeline.deadLetters()
+                                    .list(BILLING, DeadLetterFilter.ALL)
+                                    .size()
+                            == 2);
             String move = shop.useNewCluster();
             shop.awaitDrained(move + " --dry-run");
             pipeline.stop(PipelineStage.ENGINE).stop(PipelineStage.EXECUTOR).stop(PipelineStage.ROUTER);

@@ -142,8 +142,10 @@ class InboundAdviceTest {
         RegistryServer registry = RegistryServer.shared();
         String url = registry.url().toString();
         byte id = registerAsFirst(registry, "n", "fail");
-        try (VerifiedPipeline pipeline =
-                receiving(stack, topic, settings -> settings.with("contracts.registry.url", url).with("inbound.shop.encoding", "registry"))) {
+        try (VerifiedPipeline pipeline = receiving(
+                stack,
+                topic,
+                settings -> settings.with("contracts.registry.url", url).with("inbound.shop.encoding", "registry"))) {
             sendAvro(pipeline, topic, 1, id, 1, 0);
             awaitEffects(pipeline, topic, 1);
             pipeline.stopExecutor();

@@ -120,7 +120,7 @@ public final class ReplayJobs implements AutoCloseable {
 
     /** Changes nothing. For keyed rows it scans the command table or the raw topic, for up to 30 seconds. */
     public ReplayPreview preview(String channel, DeadLetterFilter filter) {
-        return ReplayPreview.take(admin, channel, filter, clock);
+        return ReplayPreview.take(admin, channel, filter);
     }
 
     /** Previews each channel in which the filter selects a dead letter. */

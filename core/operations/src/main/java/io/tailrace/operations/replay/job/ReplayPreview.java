@@ -10,8 +10,6 @@ import io.tailrace.operations.replay.Replay.LetterResult;
 import io.tailrace.operations.replay.Replay.NewerCount;
 import io.tailrace.operations.replay.Replay.OperatorRequest;
 import io.tailrace.operations.replay.Replay.Outcome;
-import java.time.Clock;
-import java.time.Instant;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -35,7 +33,6 @@ import java.util.TreeMap;
  */
 public record ReplayPreview(
         ReplaySelection selection,
-        Instant takenAt,
         int inPlace,
         int late,
         int maybeLate,
@@ -44,7 +41,7 @@ public record ReplayPreview(
         int overtaking,
         int firstStep) {
 
-    static ReplayPreview take(DeadLetterAdmin admin, String channel, DeadLetterFilter filter, Clock clock) {
+    static ReplayPreview take(DeadLetterAdmin admin, String channel, DeadLetterFilter filter) {
         List<DeadLetter> all = admin.catalog(channel);
         ActionReport report = admin.replay(channel, filter, new OperatorRequest("preview", "", true));
         if (report.completion() != Completion.COMPLETE) {
@@ -78,7 +75,6 @@ public record ReplayPreview(
                 report.rows().stream().map(LetterResult::letter).toList();
         return new ReplayPreview(
                 ReplaySelection.of(channel, filter, selected),
-                clock.instant(),
                 inPlace,
                 late,
                 replayable.size() - inPlace - late,
