@@ -91,20 +91,11 @@ class DroppedMarkerTest {
 
     @Test
     void brokersStillLoseACommittedRecord() {
-        AdminCalls.await(admin.createTopics(List.of(new NewTopic("plain", Map.of(0, List.of(2)))))
-                .all());
         try (KafkaProducer<byte[], byte[]> producer = producer("plain")) {
-            producer.initTransactions();
-            beginWith(producer, "committed without a leader");
-            stopSecond("plain");
-            producer.commitTransaction();
-            await("the commit completes without a leader, as long as Kafka has the bug")
-                    .atMost(TIMEOUT)
-                    .until(() -> transaction("plain").state() == TransactionState.COMPLETE_COMMIT);
-            second.start();
-            beginWith(producer, "aborted");
+            commitWithoutLeader(producer, "plain");
+            beginWith(producer, "plain", "aborted");
             producer.abortTransaction();
-            beginWith(producer, "last");
+            beginWith(producer, "plain", "last");
             producer.commitTransaction();
         } finally {
             startSecond();
@@ -114,6 +105,25 @@ class DroppedMarkerTest {
                 .as("If this Kafka is mended, remove TransactionMarkerFix and name the release in MarkerBugCheck")
                 .map(record -> TopicReader.text(record.value()))
                 .containsExactly("last");
+    }
+
+    /** Follows the runbook TailraceHangingTransaction. */
+    @Test
+    void anotherProducerCompletesACommittedTransaction() {
+        try (KafkaProducer<byte[], byte[]> writer = producer("completed")) {
+            commitWithoutLeader(writer, "completed");
+        } finally {
+            startSecond();
+        }
+        try (KafkaProducer<byte[], byte[]> own = producer("completed")) {
+            own.initTransactions();
+            beginWith(own, "completed", "one more");
+            own.commitTransaction();
+        }
+
+        assertThat(TopicReader.on(first.bootstrapServers()).awaitCount(2, TIMEOUT, "completed"))
+                .map(record -> TopicReader.text(record.value()))
+                .containsExactly("committed without a leader", "one more");
     }
 
     @Test
@@ -313,9 +323,23 @@ class DroppedMarkerTest {
         return new KafkaProducer<>(settings);
     }
 
-    private static void beginWith(KafkaProducer<byte[], byte[]> producer, String value) {
+    /** Creates the topic, and leaves a committed transaction hanging there. The producer's id is the topic's name. */
+    private static void commitWithoutLeader(KafkaProducer<byte[], byte[]> producer, String topic) {
+        AdminCalls.await(admin.createTopics(List.of(new NewTopic(topic, Map.of(0, List.of(2)))))
+                .all());
+        producer.initTransactions();
+        beginWith(producer, topic, "committed without a leader");
+        stopSecond(topic);
+        producer.commitTransaction();
+        await("the commit completes without a leader, as long as Kafka has the bug")
+                .atMost(TIMEOUT)
+                .until(() -> transaction(topic).state() == TransactionState.COMPLETE_COMMIT);
+        second.start();
+    }
+
+    private static void beginWith(KafkaProducer<byte[], byte[]> producer, String topic, String value) {
         producer.beginTransaction();
         AdminCalls.await(
-                producer.send(new ProducerRecord<>("plain", Bytes.utf8(value).array())));
+                producer.send(new ProducerRecord<>(topic, Bytes.utf8(value).array())));
     }
 }

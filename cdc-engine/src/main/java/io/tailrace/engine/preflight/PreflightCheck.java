@@ -291,14 +291,15 @@ public record PreflightCheck(
             topics.add(namespace + ".raw.commands");
         }
         for (String topic : topics) {
-            problems.add(refusal(
-                    ("Topic %s was deleted and recreated since the last position (%s). Its records are lost, including those "
-                                            + "that the router had not read. The gap is in the topic, not in the WAL.")
-                                    .formatted(topic, Lsn.format(position.commitLsn()))
-                            + " Recovery raises the epoch, so that new rows sort after old ones."
-                            + RecoveryAdvice.forGap(position.commitLsn(), facts.flushLsn())
-                            + "\n  --from-table publishes every row of the tables that the new topic lacks, also those that were delivered"
-                            + "\n  from the old one; --since leaves out rows older than an instant"));
+            problems.add(
+                    refusal(
+                            ("Topic %s was deleted and recreated since the last position (%s). Its records are lost, including those "
+                                                    + "that the router had not read. The gap is in the topic, not in the WAL.")
+                                            .formatted(topic, Lsn.format(position.commitLsn()))
+                                    + " Recovery raises the epoch, so that new rows sort after old ones."
+                                    + RecoveryAdvice.forGap(position.commitLsn(), facts.flushLsn())
+                                    + "\n  --from-table publishes every row of the tables that the new topic lacks, also those that were delivered"
+                                    + "\n  from the old one; --since repeats fewer, but loses the older rows that the router had not read"));
         }
     }
 

@@ -173,9 +173,10 @@ final class WriterSchemas {
     }
 
     private RegistryUnavailableException reusedId(SchemaId id) {
-        return new RegistryUnavailableException("the registry at " + api.url() + " has given the id " + id
-                + " to another schema; restore the registry, or give up the older records with a seek past them, and give"
-                + " contracts.registry.url another name of its host, because ids are remembered by address");
+        return new RegistryUnavailableException(
+                "the registry at " + api.url() + " has given the id " + id
+                        + " to another schema; restore the registry, or give up the older records with a seek past them in"
+                        + " every encoded topic, and then give contracts.registry.url another name of its host, because ids are remembered by address");
     }
 
     private @Nullable Known stored(SchemaId id, String key) {

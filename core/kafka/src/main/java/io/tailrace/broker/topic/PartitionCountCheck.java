@@ -158,8 +158,9 @@ public record PartitionCountCheck(Admin admin, TailraceConfig config) {
         if (!ends.isEmpty()) {
             throw new StartRefused(("partitions %s hold records that are not read, because topics.partitions is %d."
                             + " If it was lowered, set it back. Otherwise release 0.1.0 or another program wrote them:"
-                            + " stop all parts and delete those topics. For a raw topic, publish its unread rows again:"
-                            + " tailrace engine recover --from-table --since <time of the oldest unread row>")
+                            + " stop all parts and delete those topics. For a raw topic, then run tailrace engine recover"
+                            + " --from-table, which repeats the outbox's delivered events and cannot restore unread ones"
+                            + " of emit. For other deleted topics, see docs/run/kafka.md")
                     .formatted(ends.keySet(), used));
         }
     }

@@ -134,7 +134,7 @@ class AlertDrillsTest {
         String alert = "TailraceDestinationDown";
         drill("destination missing", alert, "billing", workload -> {}, findings -> {
             assertThat(findings).contains("shop.events.billing is MISSING");
-            shell.follow(alert, "The topic is missing");
+            shell.type(find("(kafka-topics.sh .*)", findings));
         });
     }
 

@@ -143,7 +143,11 @@ class KafkaLossTest {
         workload.awaitLoadHandled();
         assertThat(workload.effects(DisasterWorkload.BILLING)).doesNotContain("emitted/2");
 
-        installation.runScript(page.script());
+        // verify does not judge a row while its records may be on their way.
+        awaitUntil("the script has cancelled an event", () -> {
+            installation.runScript(page.script());
+            return countInInbox("status = 'CANCELLED'") > 0;
+        });
 
         assertThat(countInInbox("status = 'CANCELLED'")).isOne();
         workload.awaitHandled("emitted", 2);

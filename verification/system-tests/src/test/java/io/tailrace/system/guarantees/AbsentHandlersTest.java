@@ -14,6 +14,7 @@ import io.tailrace.executor.handler.Result;
 import io.tailrace.executor.handler.Versions;
 import io.tailrace.system.fixture.AliasHandler;
 import io.tailrace.system.fixture.BillingHandler;
+import io.tailrace.system.fixture.EffectHandler;
 import io.tailrace.system.fixture.PipelineStage;
 import io.tailrace.system.fixture.TestApplication;
 import io.tailrace.system.fixture.TestPipeline;
@@ -58,6 +59,25 @@ class AbsentHandlersTest {
         executors.forEach(CommandExecutor::close);
         pipeline.close();
         polling.close();
+    }
+
+    /** Follows the runbook TailraceHandlerMissing. */
+    @Test
+    @Tag("long")
+    void misspeltCommandRunsOnceAfterItIsCancelledAndInsertedAgain(Stack stack) throws SQLException {
+        String schedule = """
+                SELECT tailrace.schedule_command('%s', 'bill-1', 'ignore', ordering_key => 'k', payload => '{"n": 1}');""";
+        startExecutor(Handlers.builder().add(new EffectHandler()).build());
+        stack.execute(schedule.formatted("shop.wrok"));
+        app.insertCommand("k", "{\"n\": 2}");
+        awaitWaiting(TestApplication.COMMANDS);
+
+        stack.execute(
+                "SELECT tailrace.cancel_command(id) FROM tailrace.internal_command WHERE command_name = 'shop.wrok';"
+                        + schedule.formatted(EffectHandler.NAME));
+
+        await().atMost(TIMEOUT).until(() -> app.effects().size() >= 2);
+        assertThat(app.effectsOf("k")).containsExactly(2, 1);
     }
 
     @Test

@@ -16,6 +16,7 @@ import io.tailrace.contract.name.Topics;
 import io.tailrace.embedded.harness.SqlRunner;
 import io.tailrace.operations.deadletter.DeadLetter;
 import io.tailrace.operations.deadletter.DeadLetterFilter;
+import io.tailrace.system.fixture.EffectHandler;
 import io.tailrace.system.fixture.KafkaTools;
 import io.tailrace.system.fixture.PipelineSettings;
 import io.tailrace.system.fixture.PipelineStage;
@@ -24,7 +25,6 @@ import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import io.tailrace.testkit.TopicReader;
 import java.sql.SQLException;
-import java.time.Instant;
 import java.util.List;
 import java.util.UUID;
 import java.util.function.UnaryOperator;
@@ -41,6 +41,9 @@ import org.junit.jupiter.api.Test;
 class RemovalAdviceTest {
 
     private static final String DIES = "{\"n\": %d, \"rejectUnless\": \"mended\"}";
+    private static final String COMMAND_WITH_ID = """
+            INSERT INTO tailrace.internal_command (id, command_name, ordering_key, payload)
+            VALUES ('%s', '%s', 'order-1', '%s') RETURNING id""";
 
     @Test
     void removedSourceLeavesNoDeadLetterAndTakesNoneOfAnother(Stack stack) throws SQLException {
@@ -60,7 +63,8 @@ class RemovalAdviceTest {
                     Part executor = PipelineStage.EXECUTOR.create(removed)) {
                 engine.start();
                 executor.start();
-                second.insertCommand("order-1", DIES.formatted(2));
+                // Only --source tells apart two rows with one id.
+                second.queryString(COMMAND_WITH_ID.formatted(kept, EffectHandler.NAME, DIES.formatted(2)));
                 second.insertEvent("unrouted.event", "order-1", 3);
                 pipeline.awaitRecords(pipeline.parts.topics().deadLetters(Topics.COMMANDS), 2);
                 pipeline.awaitRecords(pipeline.parts.topics().deadLetters(Topics.EVENTS), 1);
@@ -123,7 +127,6 @@ class RemovalAdviceTest {
             pipeline.app.insertEvent(SOLD, "order-1", 1);
             pipeline.awaitRecords(pipeline.sales, 1);
             pipeline.parts.stop(PipelineStage.ROUTER);
-            Instant oldestUnread = Instant.now();
             pipeline.app.insertEvent(SOLD, "order-1", 2);
             pipeline.awaitRecords(raw, 2);
             writeToAddedPartition(pipeline, raw);
@@ -132,16 +135,16 @@ class RemovalAdviceTest {
             assertThat(refusal).contains(raw + "-1", "stop all parts and delete those topics");
             pipeline.parts.stop(PipelineStage.ROUTER).stop(PipelineStage.ENGINE);
             delete(stack, raw);
-            pipeline.parts.run(refusal.replaceFirst("(?s).*tailrace (engine recover .*)<time.*", "$1") + oldestUnread);
+            pipeline.parts.run(refusal.replaceFirst("(?s).*tailrace (engine recover [^,]*).*", "$1"));
             String next = String.valueOf(catchThrowable(() -> pipeline.parts.start(PipelineStage.ROUTER)));
             pipeline.parts.stop(PipelineStage.ROUTER);
             KafkaTools.run(next.replaceFirst("(?s).*?(kafka-consumer-groups.sh [^;]*).*", "$1"));
             pipeline.parts.start(PipelineStage.ROUTER, PipelineStage.ENGINE);
             pipeline.app.insertEvent(SOLD, "order-1", 3);
 
-            assertThat(pipeline.awaitRecords(pipeline.sales, 3))
+            assertThat(pipeline.awaitRecords(pipeline.sales, 4))
                     .map(record -> TopicReader.text(record.value()))
-                    .containsExactly("{\"n\":1}", "{\"n\":2}", "{\"n\":3}");
+                    .containsExactly("{\"n\":1}", "{\"n\":1}", "{\"n\":2}", "{\"n\":3}");
         }
     }
 

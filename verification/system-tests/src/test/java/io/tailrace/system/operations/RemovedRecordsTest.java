@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 
 import io.tailrace.broker.client.AdminCalls;
+import io.tailrace.broker.offsets.GroupOffsetInitializer;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.operations.verify.VerifyRecords;
 import io.tailrace.system.fixture.KafkaTools;
@@ -111,6 +112,66 @@ class RemovedRecordsTest {
 
             pipeline.awaitClean(Topics.COMMANDS, Map.of(DELIVERED, 3L));
             assertThat(pipeline.app.effectsOf("order-1")).containsExactly(1, 2, 3);
+        }
+    }
+
+    /** With so short a retention, the checkpoint cannot vouch for the inbox, and restores no offsets. */
+    @Test
+    void groupWithoutOffsetsReadsAgainByTheAdviceOfTheRefusal(Stack stack) throws SQLException {
+        try (VerifiedPipeline pipeline = new VerifiedPipeline(
+                stack, settings -> settings.with("retention.done", "1m").with("retention.dead", "1m"))) {
+            pipeline.startExecutor();
+            pipeline.parts.start(PipelineStage.ROUTER, PipelineStage.ENGINE);
+            pipeline.app.insertCommand("order-1", "{\"n\": 1}");
+            await().atMost(TIMEOUT).until(() -> !pipeline.app.effects().isEmpty());
+            pipeline.stopExecutor();
+            pipeline.app.insertCommand("order-1", "{\"n\": 2}");
+            String group = pipeline.executorGroup(Topics.COMMANDS);
+            // An executor that is killed at its start leaves this checkpoint.
+            new GroupOffsetInitializer(pipeline.admin, pipeline.parts.config(), group)
+                    .ensureOffsets(List.of(pipeline.parts.topics().commands()));
+            AdminCalls.await(pipeline.admin.deleteConsumerGroups(List.of(group)).all());
+
+            String refusal = String.valueOf(catchThrowable(pipeline::startExecutor));
+            pipeline.stopExecutor();
+            KafkaTools.run(refusal.replaceFirst("(?s).*(kafka-consumer-groups.sh .* --to-earliest --execute).*", "$1"));
+            pipeline.startExecutor();
+
+            await().atMost(TIMEOUT).until(() -> pipeline.app.effects().size() >= 2);
+            assertThat(pipeline.app.effectsOf("order-1")).containsExactly(1, 2);
+        }
+    }
+
+    @Test
+    void skippedEventOfEmitRunsOnceAfterTheAdvisedReset(Stack stack) throws SQLException {
+        try (VerifiedPipeline pipeline =
+                new VerifiedPipeline(stack, settings -> settings.subscription(BILLING, "sales.*"))) {
+            pipeline.startExecutor();
+            pipeline.parts.start(PipelineStage.ROUTER, PipelineStage.ENGINE);
+            pipeline.app.insertEvent(SOLD, "order-1", 1);
+            pipeline.awaitClean(BILLING, Map.of(DELIVERED, 1L));
+            pipeline.stopExecutor();
+            stack.execute("SELECT tailrace.emit('%s', 'order-1', '{\"n\": 2}')".formatted(SOLD));
+            pipeline.awaitRecords(pipeline.sales, 2);
+            pipeline.skip(pipeline.executorGroup(BILLING), pipeline.sales);
+            pipeline.startExecutor();
+            pipeline.app.insertEvent(SOLD, "order-2", 3);
+            await().atMost(TIMEOUT).until(() -> pipeline.app.effects().size() == 2);
+            pipeline.stopExecutor();
+
+            String advice = pipeline.parts.run("verify", 1);
+            assertThat(advice).contains("reset their group");
+            KafkaTools.run(
+                    "kafka-consumer-groups.sh --bootstrap-server %s --group %s --topic %s --reset-offsets --to-offset %s --execute"
+                            .formatted(
+                                    stack.bootstrapServers(),
+                                    pipeline.executorGroup(BILLING),
+                                    pipeline.sales,
+                                    advice.replaceFirst("(?s).*has passed [^,]*?(\\d+),.*", "$1")));
+            pipeline.startExecutor();
+
+            pipeline.awaitClean(BILLING, Map.of(DELIVERED, 3L));
+            assertThat(pipeline.app.numberedEffects(BILLING)).containsExactly("order-1/1", "order-2/3", "order-1/2");
         }
     }
 

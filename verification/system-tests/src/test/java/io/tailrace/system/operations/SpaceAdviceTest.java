@@ -78,8 +78,9 @@ class SpaceAdviceTest {
         }
     }
 
+    /** In the opposite order, the parts would refuse the topics. */
     @Test
-    void shorterRetentionOfTopicsKeepsUnreadRows(Stack stack) throws SQLException {
+    void partsGoOnWithShorterRetentionOfTopics(Stack stack) throws SQLException {
         try (VerifiedPipeline pipeline = new VerifiedPipeline(stack, settings -> settings)) {
             Topics topics = pipeline.parts.topics();
             pipeline.parts.start(PipelineStage.ROUTER, PipelineStage.ENGINE);
