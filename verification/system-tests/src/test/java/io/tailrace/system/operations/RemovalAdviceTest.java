@@ -42,8 +42,8 @@ class RemovalAdviceTest {
 
     private static final String DIES = "{\"n\": %d, \"rejectUnless\": \"mended\"}";
     private static final String COMMAND_WITH_ID = """
-            INSERT INTO tailrace.internal_command (id, command_name, ordering_key, payload)
-            VALUES ('%s', '%s', 'order-1', '%s') RETURNING id""";
+            INSERT INTO tailrace.internal_command (id, command_name, ordering_key, tenant_id, payload)
+            VALUES ('%s', '%s', 'order-1', 'tenant-1', '%s') RETURNING id""";
 
     @Test
     void removedSourceLeavesNoDeadLetterAndTakesNoneOfAnother(Stack stack) throws SQLException {
@@ -65,13 +65,14 @@ class RemovalAdviceTest {
                 executor.start();
                 // Only --source tells apart two rows with one id.
                 second.queryString(COMMAND_WITH_ID.formatted(kept, EffectHandler.NAME, DIES.formatted(2)));
+                second.insertCommand("order-2", DIES.formatted(2));
                 second.insertEvent("unrouted.event", "order-1", 3);
-                pipeline.awaitRecords(pipeline.parts.topics().deadLetters(Topics.COMMANDS), 2);
+                pipeline.awaitRecords(pipeline.parts.topics().deadLetters(Topics.COMMANDS), 3);
                 pipeline.awaitRecords(pipeline.parts.topics().deadLetters(Topics.EVENTS), 1);
 
                 second.switchOn("mended");
-                pipeline.parts.run(ofSecond, "dlq replay --channel commands --all" + source, 0);
-                pipeline.parts.run(ofSecond, "dlq discard --key order-1 --channel events --why retired" + source, 0);
+                pipeline.parts.run(ofSecond, "dlq replay --key order-2" + source, 0);
+                pipeline.parts.run(ofSecond, "dlq discard --key order-1 --why retired" + source, 0);
                 await().atMost(TIMEOUT).until(() -> !second.effects().isEmpty());
             }
             pipeline.parts.stop(PipelineStage.ROUTER).start(PipelineStage.ROUTER);
@@ -82,7 +83,7 @@ class RemovalAdviceTest {
             pipeline.parts.run("dlq replay --all");
             await().atMost(TIMEOUT).until(() -> !pipeline.app.effects().isEmpty());
             assertThat(pipeline.app.effectsOf("order-1")).containsExactly(1);
-            assertThat(second.effectsOf("order-1")).containsExactly(2);
+            assertThat(second.numberedEffects(Topics.COMMANDS)).containsExactly("order-2/2");
         }
     }
 
