@@ -79,7 +79,7 @@ public final class KafkaErrors {
     /** Like {@link #describe(Throwable, KafkaConfig)}, and asks a running cluster why a part's start has timed out. */
     public static String describeAtStart(Throwable error, KafkaConfig kafka) {
         return FailureKinds.hasCause(error, TimeoutException.class)
-                ? ReplicationCheck.find(kafka)
+                ? ReplicationCheck.findAfterTimeout(kafka)
                         .map(ReplicationCheck.TooFewBrokers::text)
                         .orElseGet(() -> describe(error, kafka))
                 : describe(error, kafka);

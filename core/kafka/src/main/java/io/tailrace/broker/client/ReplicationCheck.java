@@ -79,7 +79,21 @@ public final class ReplicationCheck {
 
     private ReplicationCheck() {}
 
+    /** Finds nothing on a cluster that may have ACLs. */
     public static Optional<TooFewBrokers> find(KafkaConfig kafka) {
+        return mayHaveAcls(kafka) ? Optional.empty() : findAfterTimeout(kafka);
+    }
+
+    /**
+     * Tailrace's logins have no rights on the cluster. The brokers' audit log shows a denial even if a login only asks for
+     * its rights there, and that should not happen to an installation that works.
+     */
+    private static boolean mayHaveAcls(KafkaConfig kafka) {
+        return !KafkaSecurityValidator.protocol(kafka.properties()).equals("PLAINTEXT");
+    }
+
+    /** Asks any cluster, because something is wrong already. */
+    static Optional<TooFewBrokers> findAfterTimeout(KafkaConfig kafka) {
         // A client would retry a closed port until its timeout.
         return ListenerProbe.acceptsConnections(kafka) ? ask(kafka) : Optional.empty();
     }
@@ -97,7 +111,7 @@ public final class ReplicationCheck {
 
     /** Logs the result at a part's start, once per process and cluster. Call it after Kafka has answered. */
     public static void logOnce(KafkaConfig kafka) {
-        if (CHECKED.add(kafka.bootstrapServers())) {
+        if (!mayHaveAcls(kafka) && CHECKED.add(kafka.bootstrapServers())) {
             ask(kafka).map(TooFewBrokers::text).ifPresent(LOG::warn);
         }
     }
@@ -105,7 +119,6 @@ public final class ReplicationCheck {
     private static Optional<TooFewBrokers> find(Admin admin) {
         DescribeClusterResult cluster =
                 admin.describeCluster(new DescribeClusterOptions().includeAuthorizedOperations(true));
-        // Tailrace's logins usually lack this right, and a refused call would show in the brokers' audit log.
         Set<AclOperation> rights = AdminCalls.await(cluster.authorizedOperations());
         if (rights != null && !rights.contains(AclOperation.DESCRIBE_CONFIGS)) {
             return Optional.empty();
