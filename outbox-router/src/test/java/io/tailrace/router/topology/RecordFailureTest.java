@@ -49,6 +49,7 @@ class RecordFailureTest {
     private final Topics topics = new Topics(new Namespace("shop"));
     private final List<OutgoingRecord> sent = new ArrayList<>();
 
+    private Instant time = RouterTestDriver.START;
     private @Nullable RuntimeException planningError;
     private @Nullable RuntimeException sendError;
 
@@ -137,6 +138,37 @@ class RecordFailureTest {
                 .containsExactly("a", "b");
     }
 
+    /** The timer has removed the command from the store, so only the rejection keeps it from being forgotten. */
+    @Test
+    void exceptionOnDueCommandRejectsItOnceAndDispatchesTheNext() {
+        TaskRouter router = router();
+        Instant runAt = time.plusSeconds(10);
+        router.process(scheduledCommand("a", 7, runAt));
+        router.process(scheduledCommand("b", 8, runAt));
+        assertThat(sent).isEmpty();
+
+        time = runAt;
+        planningError = new IllegalStateException("a bug");
+        router.tick();
+        router.tick();
+
+        assertThat(sent)
+                .extracting(out -> out.headers().text(HeaderName.CE_ID).orElse(""))
+                .containsExactly("a", "b");
+        assertThat(sent).extracting(OutgoingRecord::topic).containsOnly("shop.commands");
+        assertThat(sent)
+                .extracting(out -> out.headers().text(HeaderName.KIND).orElse(""))
+                .containsExactly("bury", "command");
+        assertThat(sent.get(0).headers().text(HeaderName.REASON)).contains("timer-error");
+    }
+
+    private static RawRecord scheduledCommand(String id, long offset, Instant runAt) {
+        Headers headers = RouterTestDriver.rawHeaders(id, "ship-order", "k", RecordKind.COMMAND).toBuilder()
+                .put(HeaderName.NOT_BEFORE, runAt.toEpochMilli())
+                .build();
+        return new RawRecord("shop.raw.commands", 0, offset, Bytes.utf8("k"), Bytes.utf8("payload"), headers);
+    }
+
     private TaskRouter router() {
         return router(new RoutesConfig(RoutesConfig.Default.CONTEXT, List.of()));
     }
@@ -208,7 +240,7 @@ class RecordFailureTest {
             planningError = null;
             throw thrown;
         }
-        return RouterTestDriver.START;
+        return time;
     }
 
     private static RawRecord record(String topic, String kind, String id) {

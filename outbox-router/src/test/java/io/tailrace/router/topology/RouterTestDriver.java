@@ -73,6 +73,9 @@ public final class RouterTestDriver implements AutoCloseable {
     @Nullable
     RuntimeException destinationError;
 
+    /** Whether the topics of the subscriptions can be written. */
+    boolean canDispatch = true;
+
     final SimpleMeterRegistry registry = new SimpleMeterRegistry();
 
     private final Path stateDirectory = createTempDirectory();
@@ -172,8 +175,8 @@ public final class RouterTestDriver implements AutoCloseable {
         if (!instance.exactlyOnce()) {
             settings.put(StreamsConfig.PROCESSING_GUARANTEE_CONFIG, StreamsConfig.AT_LEAST_ONCE);
         }
-        RouterContext routerContext =
-                new RouterContext(topics, instance.subscriptions(), decider, rowRules, metrics, clock, any -> true);
+        RouterContext routerContext = new RouterContext(
+                topics, instance.subscriptions(), decider, rowRules, metrics, clock, any -> canDispatch);
         driver = new TopologyTestDriver(RouterTopology.build(routerContext, stores), settings, START);
     }
 

@@ -43,6 +43,27 @@ class SubscriptionRetryTest {
         }
     }
 
+    /** No reply wakes these rows, so their timer must outlast the outage. */
+    @Test
+    void dueEventsWaitForUnusableTopicsAndThenContinueInOrder() {
+        try (RouterTestDriver driver = new RouterTestDriver(CONTEXT)) {
+            reply(driver, RecordKind.FAILED, "a", 1, "1:10", Map.of(WAIT, "10000", ATTEMPT, "1", PLACE, "1:10"));
+            reply(driver, RecordKind.BEHIND, "b", 1, "1:11", Map.of(BEHIND, "a", PLACE, "1:11"));
+
+            driver.canDispatch = false;
+            for (int hour = 0; hour < 3; hour++) {
+                driver.advance(Duration.ofHours(1));
+            }
+            assertThat(driver.readIds(REDELIVERY)).isEmpty();
+
+            driver.canDispatch = true;
+            driver.advance(Duration.ofMinutes(1));
+            assertThat(driver.readIds(REDELIVERY)).containsExactly("a");
+            reply(driver, RecordKind.DONE, "a", 1, "1:10", Map.of());
+            assertThat(driver.readIds(REDELIVERY)).containsExactly("b");
+        }
+    }
+
     /** Each subscription has its own lanes, separate from those for routing. */
     @Test
     void waitingSubscriptionEventDoesNotBlockRouting() {

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.tailrace.broker.client.WriteBudget;
 import io.tailrace.broker.read.CompactedTopicReader;
 import io.tailrace.broker.topic.TopicProvisioner;
 import io.tailrace.contract.Part;
@@ -102,6 +103,21 @@ class SharedIdsTest {
         assertThat(replayed()).containsExactly("a", "b", "d");
         assertThat(listed(EVENTS)).isEmpty();
         assertThat(compacted(EVENTS)).isEmpty();
+    }
+
+    /** Compaction deletes each hidden letter that has no copy. */
+    @Test
+    void copiesHiddenLettersThatExceedOneTransaction() {
+        String padding = "x".repeat((int) WriteBudget.MIN_BYTES / 2);
+        List<String> names = List.of("a", "b", "c", "d", "e", "f");
+        names.forEach(name -> dlq.addAt(EVENTS, ID, config.ceSource(), names.indexOf(name), name + padding));
+
+        int copies = new HiddenDeadLetterCopier(config, EVENTS, 0, 10).copy();
+
+        assertThat(compacted(EVENTS)).map(value -> value.substring(0, 1)).containsExactlyInAnyOrderElementsOf(names);
+        assertThat(stack.reader().read(config.topicNames().deadLetters(EVENTS)).size())
+                .as("each copy is written once")
+                .isEqualTo(names.size() + copies);
     }
 
     @Test

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.tailrace.broker.client.ClientSettings;
+import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.operations.DeadLetterFixture;
 import io.tailrace.operations.TableFixture;
@@ -32,6 +33,22 @@ import org.junit.jupiter.api.Test;
 /** Tests the effect of {@code subscriptions forget} on tables and topics. */
 @RealParts
 class SubscriptionCleanerTest {
+
+    /** Its executors may only be stopped, and would never get the waiting rows. */
+    @Test
+    void refusesSubscriptionThatIsStillConfigured(Stack stack) throws Exception {
+        TableFixture tables = TableFixture.on(stack);
+        // Creates the topics, so that nothing but the refusal stands in the way.
+        var unused = new DeadLetterFixture(tables.config);
+        tables.insertInbox("billing", 1, "k", 1, "NULL", 1);
+        TailraceConfig config = tables.config.subscribing(List.of(new SubscriptionConfig("billing", List.of("a.*"))));
+        OperatorRequest request = new OperatorRequest("real", "operator", false);
+
+        assertThatThrownBy(() -> new SubscriptionCleaner(config, "billing").forget(request))
+                .hasMessageContaining("subscription billing is configured");
+
+        assertThat(tables.inboxColumn(1, "status")).isEqualTo("PENDING");
+    }
 
     @Test
     void deletesStateAndNotifiesEveryRouterTask(Stack stack) throws Exception {
