@@ -40,6 +40,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.RecordsToDelete;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.KafkaProducer;
@@ -410,6 +411,42 @@ class EventPipelineTest {
             second.reload(billing.routes(new Rule("shop.moved", next).withLegacyTopic(orders)));
             billing.await(recent, "COMPLETED");
             assertThat(billing.row(old)).isEqualTo("none");
+        }
+    }
+
+    /** A record that omits its payload may carry a redacted one, which must never complete the event. */
+    @Test
+    @Tag("long")
+    void omittedPayloadComesFromTheRawTopicOrTheEventDoesNotRun(Stack stack) throws Exception {
+        try (SubscriptionFixture billing = new SubscriptionFixture(stack);
+                Admin admin = stack.admin()) {
+            ExecutorFixture shop = billing.shop;
+            String raw = shop.config.topicNames().rawEvents();
+            admin.createTopics(List.of(new NewTopic(raw, shop.config.topics().partitions(), (short) 1)))
+                    .all()
+                    .get();
+            UUID kept = new UUID(0, 1);
+            UUID gone = new UUID(0, 2);
+            shop.payload = "{\"n\": 7}";
+            shop.sendEvent(raw, kept, "shop.sold", "k", Map.of());
+            stack.reader().awaitCount(1, ExecutorFixture.TIMEOUT, raw);
+            billing.executor(
+                    MissingConfig.DEFAULT,
+                    Handlers.builder().add(EventHandler.of(BILLING, "shop.sold", Numbered.class, (payload, event) -> {
+                        billing.seen.add(event.id() + " " + payload.n());
+                        return Result.success();
+                    })));
+
+            // Both records point to the same offset of the raw topic, which has only the first event.
+            shop.payload = "{\"n\": 0}";
+            shop.sendEvent(billing.topic, kept, "shop.sold", "k", Map.of(HeaderName.PAYLOAD, "omitted"));
+            shop.sendEvent(billing.topic, gone, "shop.sold", "k", Map.of(HeaderName.PAYLOAD, "omitted"));
+
+            billing.await(kept, "COMPLETED");
+            assertThat(billing.seen).first().isEqualTo(kept + " 7");
+            billing.await(gone, "DEAD");
+            assertThat(billing.row(gone)).endsWith("reason=row-gone");
+            assertThat(billing.seen).hasSize(1);
         }
     }
 

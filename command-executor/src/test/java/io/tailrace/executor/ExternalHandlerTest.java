@@ -164,6 +164,34 @@ class ExternalHandlerTest {
         }
     }
 
+    /** Otherwise the handler would go on beside the run of the worker that has the row now. */
+    @Test
+    @Tag("long")
+    void handlerIsInterruptedAndStampsNothingWhenAnotherWorkerHasItsLease(Stack stack) throws Exception {
+        try (ExecutorFixture shop = ExecutorFixture.open(stack, lease(Duration.ofSeconds(5)))) {
+            AtomicInteger runs = new AtomicInteger();
+            SimpleMeterRegistry meters = new SimpleMeterRegistry();
+            shop.executor(shop.config, meters, external("call", Optional.of(Duration.ofHours(1)), command -> {
+                runs.incrementAndGet();
+                new CountDownLatch(1).await();
+                return Result.success();
+            }));
+            UUID id = shop.sendDue("call", "k");
+            shop.awaitUntil(() -> runs.get() == 1);
+
+            String otherToken = new UUID(1, 1).toString();
+            stack.execute("UPDATE tailrace.internal_command SET claimed_until = now() + '1 hour', claim_token = '"
+                    + otherToken + "'");
+
+            shop.awaitMeter(meters, "tailrace.executor.stepped.back", "why", "busy", 1);
+            assertThat(shop.row(id))
+                    .containsEntry("status", "PENDING")
+                    .containsEntry("attempts", "0")
+                    .containsEntry("claim_token", otherToken);
+            assertThat(runs).hasValue(1);
+        }
+    }
+
     @Test
     @Tag("long")
     void handlerThatIgnoresTimeoutLosesLease(Stack stack) throws Exception {

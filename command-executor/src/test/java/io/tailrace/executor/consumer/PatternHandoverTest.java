@@ -15,9 +15,9 @@ import org.junit.jupiter.api.Test;
 /** Tests where executors with different patterns start when they take a partition over from each other. */
 class PatternHandoverTest {
 
-    private static final String ORDERS = "00000001";
+    static final String ORDERS = "00000001";
     private static final String REFUNDS = "00000002";
-    private static final String BOTH = "00000003";
+    static final String BOTH = "00000003";
     private static final String SALES = "00000004";
     private static final Map<String, List<String>> SETS = Map.of(
             ORDERS, List.of("sales.order"),
@@ -91,7 +91,7 @@ class PatternHandoverTest {
         return handover;
     }
 
-    private record Reader(String digest, Map<String, Instant> added, Instant now) implements PatternHandover.Patterns {
+    record Reader(String digest, Map<String, Instant> added, Instant now) implements PatternHandover.Patterns {
         @Override
         public List<String> resolve(String other) {
             return SETS.getOrDefault(other, List.of());

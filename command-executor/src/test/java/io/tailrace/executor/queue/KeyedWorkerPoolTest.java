@@ -1,6 +1,7 @@
 package io.tailrace.executor.queue;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import java.time.Duration;
 import java.util.List;
@@ -14,6 +15,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
 class KeyedWorkerPoolTest {
@@ -132,6 +134,52 @@ class KeyedWorkerPoolTest {
 
             assertThat(turns.take()).as("its row is unfinished").isEqualTo(1);
         }
+    }
+
+    /** Kafka can refuse a reply while the row's worker still has the key, or after the worker has returned. */
+    @Test
+    void resubmittedRowRunsBeforeTheWaitingRowsOfItsKey() throws Exception {
+        BlockingQueue<RowTask> turns = new LinkedBlockingQueue<>();
+        CompletableFuture<List<RowTask>> behindHead = new CompletableFuture<>();
+        AtomicInteger runs = new AtomicInteger();
+        try (KeyedWorkerPool queues = new KeyedWorkerPool(WorkerCounts.of(1, false), name -> false)) {
+            PartitionAssignment partition = SimulatedWorkers.partition(0);
+            queues.submit(partition, List.of(keyedRow(partition, 1), keyedRow(partition, 2)));
+            queues.start(
+                    queue -> {
+                        RowTask head = queue.head();
+                        int run = runs.incrementAndGet();
+                        head.finish();
+                        if (run == 1) {
+                            head.resubmit();
+                            behindHead.complete(queue.following(2));
+                        } else if (run == 2) {
+                            queues.pause();
+                        }
+                        turns.add(head);
+                        return Duration.ZERO;
+                    },
+                    dropped -> {});
+            RowTask first = turns.take();
+            assertThat(behindHead.get())
+                    .doesNotContain(first)
+                    .extracting(task -> task.record().offset())
+                    .containsExactly(1L, 2L);
+            RowTask second = turns.take();
+            assertThat(second.record().offset()).isEqualTo(1);
+            await().atMost(Duration.ofSeconds(20)).until(() -> queues.busyWorkers() == 0);
+
+            second.resubmit();
+            queues.resume();
+
+            assertThat(List.of(turns.take(), turns.take()))
+                    .extracting(task -> task.record().offset())
+                    .containsExactly(1L, 2L);
+        }
+    }
+
+    private static DueRecord keyedRow(PartitionAssignment assignment, long offset) {
+        return SimulatedWorkers.record(assignment, offset, new Flow("ship", null), false, "k");
     }
 
     private static DueRecord row(PartitionAssignment assignment, long offset) {

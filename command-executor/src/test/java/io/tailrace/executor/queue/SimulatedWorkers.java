@@ -19,6 +19,7 @@ import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.common.TopicPartition;
+import org.jspecify.annotations.Nullable;
 
 /** Carries out a {@link Scheduler}'s decisions in simulated time, in steps of a millisecond. */
 final class SimulatedWorkers implements AutoCloseable {
@@ -71,18 +72,23 @@ final class SimulatedWorkers implements AutoCloseable {
     }
 
     static DueRecord record(PartitionAssignment partition, long offset, Flow flow, boolean fromLane) {
+        return record(partition, offset, flow, fromLane, null);
+    }
+
+    static DueRecord record(
+            PartitionAssignment partition, long offset, Flow flow, boolean fromLane, @Nullable String key) {
         UUID id = new UUID(0, offset);
         return new DueRecord(
                 partition.partition(),
                 offset,
-                Bytes.utf8(id.toString()),
+                Bytes.utf8(key == null ? id.toString() : key),
                 null,
                 Headers.builder()
                         .put(HeaderName.CE_TYPE, flow.name())
                         .putIfPresent(HeaderName.CE_TENANTID, flow.tenant())
                         .build(),
                 fromLane,
-                new ClaimRequest(id, "ns/db", null, new Place(1, offset), 0, OptionalLong.empty(), false, null));
+                new ClaimRequest(id, "ns/db", key, new Place(1, offset), 0, OptionalLong.empty(), false, null));
     }
 
     /** Adds new keys, whose rows each run for the given time. */
