@@ -93,7 +93,7 @@ class ConcurrentWritersTest {
         if (isConverted) {
             try (Connection connection = stack.connect()) {
                 UpgradeTest.installReleaseInUse(
-                        connection, SchemaTestDatabase.ownership(stack), UpgradeTest.LATEST_RELEASE, false);
+                        connection, SchemaTestDatabase.ownership(stack), UpgradeTest.FIFTH_RELEASE, false);
                 SchemaJdbc.run(connection, """
                         SELECT tailrace.schedule_command('a', 'x', tenant_id => 'north');
                         DELETE FROM tailrace.dedup_reservation""");

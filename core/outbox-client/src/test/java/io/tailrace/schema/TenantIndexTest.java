@@ -44,7 +44,7 @@ class TenantIndexTest {
                             stack, Schema.script(TABLES, Scope.ALL, SchemaTestDatabase.ownership(stack)));
                 case "tables" -> stack.execute(Schema.tablesScript(TABLES, Grants.NONE));
                 default -> {
-                    UpgradeTest.installRelease(connection, Scope.ALL, UpgradeTest.LATEST_RELEASE);
+                    UpgradeTest.installRelease(connection, Scope.ALL, UpgradeTest.FIFTH_RELEASE);
                     stack.execute(
                             "TRUNCATE tailrace.schema_version, tailrace.message_key",
                             Schema.tablesScript(TABLES, Grants.NONE));
@@ -62,7 +62,7 @@ class TenantIndexTest {
 
     /** The first release has the index on md5. */
     @ParameterizedTest
-    @ValueSource(ints = {UpgradeTest.FIRST_RELEASE, UpgradeTest.LATEST_RELEASE})
+    @ValueSource(ints = {UpgradeTest.FIRST_RELEASE, UpgradeTest.FIFTH_RELEASE})
     void upgradedInstallationKeepsItsIndexUntilAsked(int release, Stack stack) throws Exception {
         try (Connection connection = stack.connect()) {
             UpgradeTest.installReleaseInUse(connection, SchemaTestDatabase.ownership(stack), release, false);

@@ -37,7 +37,9 @@ class UpgradeTest {
 
     private static final int FOURTH_RELEASE = 21;
 
-    static final int LATEST_RELEASE = 22;
+    static final int FIFTH_RELEASE = 22;
+
+    private static final int LATEST_RELEASE = 23;
 
     /** The releases by their last schema version. */
     private static final Map<Integer, String> RELEASES = Map.of(
@@ -49,8 +51,10 @@ class UpgradeTest {
             "0.3.0",
             FOURTH_RELEASE,
             "0.4.0",
+            FIFTH_RELEASE,
+            "0.5.0",
             LATEST_RELEASE,
-            "0.5.0");
+            "0.6.0");
 
     /** System property with the version of the release to record. */
     private static final String RECORD_PROPERTY = "schema.record";
@@ -73,7 +77,10 @@ class UpgradeTest {
         "ALL, 21, true",
         "INBOX, 22, false",
         "ALL, 22, false",
-        "ALL, 22, true"
+        "ALL, 22, true",
+        "INBOX, 23, false",
+        "ALL, 23, false",
+        "ALL, 23, true"
     })
     void upgradedSchemaEqualsFreshSchema(Scope scope, int version, boolean partitioned, Stack stack) throws Exception {
         Ownership ownership = SchemaTestDatabase.ownership(stack);
@@ -107,7 +114,8 @@ class UpgradeTest {
 
     @ParameterizedTest
     @Tag("long")
-    @CsvSource({"ALL, 11", "ALL, 13", "ALL, 17", "INBOX, 21", "ALL, 21", "INBOX, 22", "ALL, 22"})
+    @CsvSource({"ALL, 11", "ALL, 13", "ALL, 17", "INBOX, 21", "ALL, 21", "INBOX, 22", "ALL, 22", "INBOX, 23", "ALL, 23"
+    })
     void scriptOfTheTablesUpgradesToTheFreshSchema(Scope scope, int version, Stack stack) throws Exception {
         try (Connection connection = stack.connect()) {
             connection.setAutoCommit(false);
@@ -135,7 +143,7 @@ class UpgradeTest {
             SchemaJdbc.run(
                     connection,
                     InstallScript.wrapInTransaction(
-                            readReleasedFile(22, Scope.ALL.name()).replace("?", "$77")));
+                            readReleasedFile(FIFTH_RELEASE, Scope.ALL.name()).replace("?", "$77")));
             assertThat(SchemaTestDatabase.rows(connection, damaged)).hasSize(5).contains("insert_on_dead");
 
             if (byScript) {
@@ -279,7 +287,7 @@ class UpgradeTest {
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {FIRST_RELEASE, SECOND_RELEASE, THIRD_RELEASE, FOURTH_RELEASE, LATEST_RELEASE})
+    @ValueSource(ints = {FIRST_RELEASE, SECOND_RELEASE, THIRD_RELEASE, FOURTH_RELEASE, FIFTH_RELEASE, LATEST_RELEASE})
     void adoptionFindsTheReleaseOfTablesWithoutHistory(int version, Stack stack) throws Exception {
         try (Connection connection = stack.connect()) {
             connection.setAutoCommit(false);
@@ -293,8 +301,13 @@ class UpgradeTest {
             new CopyAdoption(connection, TableNames.DEFAULT, SchemaTestDatabase.ownership(stack))
                     .restoreHistory(line -> {});
 
-            assertThat(SchemaTestDatabase.rows(connection, versions)).containsExactlyInAnyOrderElementsOf(history);
+            // No table shows version 23, so the migration applies it again.
+            assertThat(SchemaTestDatabase.rows(connection, versions))
+                    .containsExactlyInAnyOrderElementsOf(history.stream()
+                            .filter(row -> !row.startsWith("23|"))
+                            .toList());
             assertThat(SchemaTestDatabase.migrate(stack).changed()).isTrue();
+            assertThat(SchemaTestDatabase.rows(connection, versions)).containsAll(history);
         }
     }
 
