@@ -137,26 +137,55 @@ class RecordedInstallationTest {
         try (ArchivedInstallation installation = restore("installation-0.5.0.zip.gz", stack);
                 TestPipeline pipeline = open(installation, migrated, stack)) {
             TestApplication app = TestApplication.attach(stack);
-            RecordedChanges changes = new RecordedChanges(pipeline.configure(RecordedChanges::settingsAfter));
-            RecordedTenants tenants = new RecordedTenants(app, pipeline);
-            RecordedOutcomes outcomes = new RecordedOutcomes(app, pipeline);
-            List<String> starts = changes.starts();
-            tenants.assertRepeatsFindEachTenantsCommand();
             if (migrated) {
-                assertThat(pipeline.run("db migrate --tenant-index")).contains("put the tenant into the index");
-                tenants.assertRepeatsFindEachTenantsCommand();
+                new RecordedTenants(app, pipeline).assertRepeatsFindEachTenantsCommand();
+                assertThat(pipeline.configure(RecordedChanges::settingsAfter).run("db migrate --tenant-index"))
+                        .contains("put the tenant into the index");
             }
-            outcomes.assertRunsWithoutAttemptAreKnown();
-            Handlers.Builder handlers =
-                    handlers(PAUSED, MISSING, RecordedFeatures.LIMITED).add(changes.handlerAfter());
-            RecordedErasure erasure = finishAllFeatures(app, pipeline, handlers, true, () -> {
-                changes.assertRenamedSubscriptionContinues(starts);
-                tenants.assertPausedTenantRunsOnlyAfterResume();
-                outcomes.assertDeathInsertsOneCommand();
-            });
-            assertResults(app, installation, pipeline);
-            erasure.assertNewSubscriptionSkipsErasedEvents();
+            finishTenantsOutcomesAndChanges(app, installation, pipeline, () -> {});
         }
+    }
+
+    /** Like {@link #tenantsOutcomesAndChangedInstallationContinue}, with the features of 0.6.0. */
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void cancelledEventAndLostRequestFreeTheirKeys(boolean migrated, Stack stack) throws Exception {
+        try (ArchivedInstallation installation = restore("installation-0.6.0.zip.gz", stack);
+                TestPipeline pipeline = open(installation, migrated, stack)) {
+            TestApplication app = TestApplication.attach(stack);
+            RecordedInterventions interventions = new RecordedInterventions(app, pipeline);
+            interventions.prepare();
+            finishTenantsOutcomesAndChanges(app, installation, pipeline, () -> {
+                interventions.assertKeyContinuesWithoutCancelledEvent();
+                interventions.assertLostRequestHoldsItsRowUntilTheLeaseIsEnded();
+            });
+        }
+    }
+
+    /**
+     * Finishes and checks the rows of all features that 0.5.0 has.
+     *
+     * @param laterFeatures runs while all parts do
+     */
+    private void finishTenantsOutcomesAndChanges(
+            TestApplication app, ArchivedInstallation installation, TestPipeline pipeline, Checks laterFeatures)
+            throws Exception {
+        RecordedChanges changes = new RecordedChanges(pipeline.configure(RecordedChanges::settingsAfter));
+        RecordedTenants tenants = new RecordedTenants(app, pipeline);
+        RecordedOutcomes outcomes = new RecordedOutcomes(app, pipeline);
+        List<String> starts = changes.starts();
+        tenants.assertRepeatsFindEachTenantsCommand();
+        outcomes.assertRunsWithoutAttemptAreKnown();
+        Handlers.Builder handlers = handlers(PAUSED, MISSING, RecordedFeatures.LIMITED, RecordedInterventions.RENDER)
+                .add(changes.handlerAfter());
+        RecordedErasure erasure = finishAllFeatures(app, pipeline, handlers, true, () -> {
+            changes.assertRenamedSubscriptionContinues(starts);
+            tenants.assertPausedTenantRunsOnlyAfterResume();
+            outcomes.assertDeathInsertsOneCommand();
+            laterFeatures.run();
+        });
+        assertResults(app, installation, pipeline);
+        erasure.assertNewSubscriptionSkipsErasedEvents();
     }
 
     private interface Checks {
@@ -322,7 +351,8 @@ class RecordedInstallationTest {
                                     app.queryLong(
                                             "SELECT count(*) FROM tailrace.delivery WHERE subscription = 'billing' AND status = 'COMPLETED'"))
                             .isEqualTo(app.queryLong("SELECT count(*) FROM " + TestApplication.EVENTS
-                                    + " WHERE event_name = 'shop.order'"));
+                                    + " WHERE event_name = 'shop.order' AND NOT "
+                                    + RecordedInterventions.IS_CANCELLED));
                 });
     }
 
@@ -330,7 +360,7 @@ class RecordedInstallationTest {
             throws Exception {
         String rows = "(SELECT id FROM " + TestApplication.COMMANDS
                 + " WHERE ordering_key <> 'cancelled' UNION ALL SELECT id FROM " + TestApplication.EVENTS
-                + " WHERE event_name = 'shop.order')";
+                + " WHERE event_name = 'shop.order' AND NOT " + RecordedInterventions.IS_CANCELLED + ")";
         assertThat(app.effects())
                 .extracting(TestApplication.Effect::commandId)
                 .doesNotHaveDuplicates()
@@ -353,7 +383,8 @@ class RecordedInstallationTest {
     @EnabledIfSystemProperty(named = RECORD_PROPERTY, matches = ".+")
     void record(Stack stack) throws Exception {
         TestApplication app = TestApplication.create(stack);
-        try (ArchivedInstallation installation = ArchivedInstallation.create(stack, directory.resolve("data"));
+        try (RecordedInterventions.ImpatientEndpoint endpoint = new RecordedInterventions.ImpatientEndpoint();
+                ArchivedInstallation installation = ArchivedInstallation.create(stack, directory.resolve("data"));
                 TestPipeline pipeline = TestPipeline.migrated(stack, installation.settings())) {
             RecordedFeatures features = new RecordedFeatures(app, pipeline.configure(RecordedFeatures::settings));
             RecordedInbound inbound = new RecordedInbound(app, pipeline.configure(RecordedInbound::settings));
@@ -361,6 +392,8 @@ class RecordedInstallationTest {
             RecordedContracts contracts = new RecordedContracts(pipeline, directory.resolve("data"));
             RecordedChanges changes = new RecordedChanges(pipeline.configure(RecordedChanges::settingsBefore));
             RecordedTenants tenants = new RecordedTenants(app, pipeline);
+            RecordedInterventions interventions =
+                    new RecordedInterventions(app, pipeline.configure(endpoint::settings));
             contracts.writeFiles();
             inbound.constrainOutbox();
             pipeline.configure(contracts::settings).start(PipelineStage.ROUTER, PipelineStage.ENGINE);
@@ -380,10 +413,12 @@ class RecordedInstallationTest {
                 tenants.create();
                 new RecordedOutcomes(app, pipeline).create();
                 changes.create();
+                interventions.create();
                 features.create();
             }
             changes.renameAndGrow();
             killExecutorDuringRun(stack, app, pipeline, BillingHandler.writeServiceFile(directory.resolve("classes")));
+            interventions.cancelEvent();
             inbound.sendUnreadRecord();
             erasure.insertUnreadRows();
             awaitRecords(installation, "commands", RecordedErasure.UNREAD);

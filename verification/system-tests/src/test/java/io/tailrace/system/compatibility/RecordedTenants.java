@@ -23,7 +23,7 @@ final class RecordedTenants {
 
     private static final Request FOR_ALL = new Request("totals", "east", "tailrace.all:totals");
 
-    /** The first keeps the plain form of its {@code dedup_key}, and the second gets the form with its tenant. */
+    /** In 0.5.0, the first keeps the plain form of its {@code dedup_key}, and the second gets the form with its tenant. */
     private static final List<Request> SCHEDULED = List.of(
             new Request("east-index", "east", "reindex"), new Request("centre-index", "centre", "reindex"), FOR_ALL);
 

@@ -75,8 +75,10 @@ class RollingUpgradeTest {
             replacer.replace(PipelineStage.ENGINE, release);
             replacer.replace(PipelineStage.ROUTER, current);
             replacer.replace(PipelineStage.ROUTER, release);
-            // The release's engine and executor thus run with the former index, during its replacement, and afterwards.
-            assertThat(pipeline.run("db migrate --tenant-index")).contains("put the tenant into the index");
+            // Parts from before 0.6.0 thus run with the former index, during its replacement, and afterwards.
+            pipeline.run("db migrate --tenant-index");
+            assertThat(app.queryString("SELECT pg_get_indexdef('tailrace.tailrace_command_dedup_key'::regclass)"))
+                    .contains("tenant_id");
             replacer.replace(PipelineStage.EXECUTOR, current);
             replacer.replace(PipelineStage.ENGINE, current);
             replacer.replace(PipelineStage.EXECUTOR, release);
