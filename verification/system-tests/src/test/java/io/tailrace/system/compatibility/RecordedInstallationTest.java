@@ -157,7 +157,7 @@ class RecordedInstallationTest {
             interventions.prepare();
             finishTenantsOutcomesAndChanges(app, installation, pipeline, () -> {
                 interventions.assertKeyContinuesWithoutCancelledEvent();
-                interventions.assertLostRequestHoldsItsRowUntilTheLeaseIsEnded();
+                interventions.assertLostRequestBlocksItsKeyUntilTheLeaseIsEnded();
             });
         }
     }

@@ -90,11 +90,15 @@ final class RecordedInterventions {
         pipeline.run("commands cancel " + id + " --by tester");
     }
 
-    /** Must run before an executor starts. It renews the lease, whatever the archive's age, and lets the event succeed. */
+    /**
+     * Renews the lease, whatever the archive's age, puts a command behind it, and lets the cancelled event succeed if it
+     * runs. Must run before an executor starts.
+     */
     void prepare() throws SQLException {
         pipeline.stack()
                 .execute("UPDATE %s SET claimed_until = now() + interval '1 hour' WHERE claim_token = '%s'"
                         .formatted(TestApplication.COMMANDS, NO_HOLDER));
+        app.inTransaction(connection -> TestApplication.insertCommand(connection, RENDER, RENDER, "{\"n\":2}"));
         app.switchOn(SWITCH);
     }
 
@@ -104,14 +108,14 @@ final class RecordedInterventions {
                 .untilAsserted(() -> assertThat(app.effectsOf(EVENT_KEY)).containsExactly(2));
     }
 
-    void assertLostRequestHoldsItsRowUntilTheLeaseIsEnded() throws SQLException {
+    void assertLostRequestBlocksItsKeyUntilTheLeaseIsEnded() throws SQLException {
         UUID id = UUID.fromString(app.queryString(
-                "SELECT id FROM %s WHERE command_name = '%s'".formatted(TestApplication.COMMANDS, RENDER)));
+                "SELECT id FROM %s WHERE claim_token = '%s'".formatted(TestApplication.COMMANDS, NO_HOLDER)));
         assertThat(app.effectsOf(RENDER)).isEmpty();
         pipeline.run("end-lease " + id);
-        await("the command's run")
+        await("both commands")
                 .atMost(TIMEOUT)
-                .untilAsserted(() -> assertThat(app.effectsOf(RENDER)).containsExactly(1));
+                .untilAsserted(() -> assertThat(app.effectsOf(RENDER)).containsExactly(1, 2));
         assertThat(app.commandColumn(id, "attempts")).isEqualTo("1");
     }
 }

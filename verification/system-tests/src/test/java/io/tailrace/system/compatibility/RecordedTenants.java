@@ -10,7 +10,7 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * Creates a paused tenant and each stored form of a {@code dedup_key} in a recorded installation, and checks them in a
+ * Creates a paused tenant and commands with a {@code dedup_key} in a recorded installation, and checks them in a
  * restored one. Not thread-safe.
  */
 final class RecordedTenants {
