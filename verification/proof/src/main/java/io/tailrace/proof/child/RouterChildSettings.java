@@ -2,6 +2,7 @@ package io.tailrace.proof.child;
 
 import io.tailrace.contract.config.RouterConfig.Guarantee;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.embedded.harness.ConfigTree;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -88,7 +89,7 @@ public record RouterChildSettings(ChildSettings common, String instance, Path st
     }
 
     public TailraceConfig config(RouteVersion routes) {
-        return ChildSettings.read(common.file()
+        ConfigTree file = common.file()
                 // A deleted destination must stay deleted.
                 .set("topics.auto-create", "false")
                 // A restarted router gets its partitions at once, however much it has to restore.
@@ -99,7 +100,12 @@ public record RouterChildSettings(ChildSettings common, String instance, Path st
                         "router.guarantee",
                         guarantee.name().toLowerCase(Locale.ROOT).replace('_', '-'))
                 .set("router.retry", retry(routes.delay(), routes.delay().multipliedBy(2)))
-                .set("router.routes", Map.of("default", "none", "rules", rules(routes))));
+                .set("router.routes", Map.of("default", "none", "rules", rules(routes)));
+        if (guarantee == Guarantee.AT_LEAST_ONCE) {
+            // By default, a commit follows a send so closely that all kills of a short run can miss the gap.
+            file.set("router.commit-interval", "1s");
+        }
+        return ChildSettings.read(file);
     }
 
     private static Map<String, Object> retry(Duration base, Duration cap) {
