@@ -10,6 +10,7 @@ import com.fasterxml.jackson.databind.JsonDeserializer;
 import com.fasterxml.jackson.databind.deser.BeanDeserializerModifier;
 import com.fasterxml.jackson.databind.deser.std.DelegatingDeserializer;
 import com.fasterxml.jackson.databind.type.ArrayType;
+import com.fasterxml.jackson.databind.type.ReferenceType;
 import io.tailrace.executor.handler.PayloadCodec.Problem;
 import io.tailrace.executor.payload.Jackson2Codec.PayloadMismatchException;
 import java.io.IOException;
@@ -31,6 +32,12 @@ final class ExactNumberModifier extends BeanDeserializerModifier {
     @Override
     public JsonDeserializer<?> modifyArrayDeserializer(
             DeserializationConfig config, ArrayType type, BeanDescription bean, JsonDeserializer<?> delegate) {
+        return wrap(type.getRawClass(), delegate);
+    }
+
+    @Override
+    public JsonDeserializer<?> modifyReferenceDeserializer(
+            DeserializationConfig config, ReferenceType type, BeanDescription bean, JsonDeserializer<?> delegate) {
         return wrap(type.getRawClass(), delegate);
     }
 

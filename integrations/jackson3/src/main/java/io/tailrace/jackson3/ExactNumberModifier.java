@@ -2,6 +2,9 @@ package io.tailrace.jackson3;
 
 import io.tailrace.executor.handler.PayloadCodec.Problem;
 import io.tailrace.executor.payload.NumberRange;
+import java.util.OptionalDouble;
+import java.util.OptionalInt;
+import java.util.OptionalLong;
 import tools.jackson.core.JsonParser;
 import tools.jackson.core.JsonToken;
 import tools.jackson.core.util.JsonParserDelegate;
@@ -9,9 +12,15 @@ import tools.jackson.databind.BeanDescription;
 import tools.jackson.databind.DeserializationConfig;
 import tools.jackson.databind.DeserializationContext;
 import tools.jackson.databind.ValueDeserializer;
+import tools.jackson.databind.deser.DeserializerFactory;
 import tools.jackson.databind.deser.ValueDeserializerModifier;
 import tools.jackson.databind.deser.std.DelegatingDeserializer;
+import tools.jackson.databind.ext.jdk8.OptionalDoubleDeserializer;
+import tools.jackson.databind.ext.jdk8.OptionalIntDeserializer;
+import tools.jackson.databind.ext.jdk8.OptionalLongDeserializer;
+import tools.jackson.databind.module.SimpleDeserializers;
 import tools.jackson.databind.type.ArrayType;
+import tools.jackson.databind.type.ReferenceType;
 
 /**
  * Makes Jackson reject numbers that it would otherwise truncate, overflow or turn into infinity. Jackson's own feature
@@ -20,6 +29,17 @@ import tools.jackson.databind.type.ArrayType;
 final class ExactNumberModifier extends ValueDeserializerModifier {
 
     private static final long serialVersionUID = 1L;
+
+    /**
+     * Registers Jackson's own deserializers of optional numbers, because a modifier sees them only then. A module's
+     * deserializers still come first.
+     */
+    static DeserializerFactory withOptionalNumbers(DeserializerFactory factory) {
+        return factory.withAdditionalDeserializers(new SimpleDeserializers()
+                .addDeserializer(OptionalInt.class, new OptionalIntDeserializer())
+                .addDeserializer(OptionalLong.class, new OptionalLongDeserializer())
+                .addDeserializer(OptionalDouble.class, new OptionalDoubleDeserializer()));
+    }
 
     @Override
     public ValueDeserializer<?> modifyDeserializer(
@@ -36,7 +56,20 @@ final class ExactNumberModifier extends ValueDeserializerModifier {
         return wrap(type.getRawClass(), delegate);
     }
 
+    @Override
+    public ValueDeserializer<?> modifyReferenceDeserializer(
+            DeserializationConfig config,
+            ReferenceType type,
+            BeanDescription.Supplier bean,
+            ValueDeserializer<?> delegate) {
+        return wrap(type.getRawClass(), delegate);
+    }
+
     private static ValueDeserializer<?> wrap(Class<?> type, ValueDeserializer<?> delegate) {
+        if (delegate.handledType() == null) {
+            // Jackson cannot delegate to an application's deserializer that does not name its type.
+            return delegate;
+        }
         for (NumberRange range : NumberRange.values()) {
             if (range.appliesTo(type)) {
                 return new RangeCheckingDeserializer(delegate, range);

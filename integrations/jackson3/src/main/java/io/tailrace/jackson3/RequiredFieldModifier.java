@@ -58,7 +58,8 @@ final class RequiredFieldModifier extends ValueDeserializerModifier {
     public ValueDeserializer<?> modifyDeserializer(
             DeserializationConfig config, BeanDescription.Supplier bean, ValueDeserializer<?> deserializer) {
         Class<?> type = bean.getBeanClass();
-        return type.isPrimitive()
+        // Jackson cannot delegate to an application's deserializer that does not name its type.
+        return type.isPrimitive() && deserializer.handledType() != null
                 ? new OmittedValues.PrimitiveDeserializer(deserializer, type, false)
                 : wrap(deserializer);
     }

@@ -9,7 +9,12 @@ import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import com.fasterxml.jackson.annotation.Nulls;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.databind.DeserializationContext;
+import com.fasterxml.jackson.databind.JsonDeserializer;
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.module.SimpleModule;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Origin;
@@ -22,17 +27,21 @@ import io.tailrace.executor.handler.PayloadUnreadable;
 import io.tailrace.executor.handler.Result;
 import io.tailrace.executor.handler.Upcaster;
 import io.tailrace.executor.handler.Versions;
+import io.tailrace.executor.payload.Jackson2Codec;
 import io.tailrace.executor.payload.MapUpcaster;
 import io.tailrace.executor.payload.Payloads;
 import io.tailrace.jackson3.Jackson3Codec;
 import java.math.BigDecimal;
 import java.math.BigInteger;
+import java.nio.charset.StandardCharsets;
 import java.time.DayOfWeek;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalDouble;
 import java.util.OptionalInt;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
@@ -41,6 +50,7 @@ import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import tools.jackson.databind.ValueDeserializer;
 import tools.jackson.databind.json.JsonMapper;
 
 @ParameterizedClass
@@ -106,6 +116,8 @@ class PayloadReaderTest {
             Boolean flag,
             DayOfWeek day,
             List<int[]> rows) {}
+
+    record Optionals(OptionalInt count, OptionalLong cents, OptionalDouble ratio) {}
 
     record Charge(BigDecimal total, Map<String, Object> more) {}
 
@@ -203,6 +215,71 @@ class PayloadReaderTest {
         assertThat(read.buffered()).isEqualTo(new Cash(exact));
     }
 
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            {"count": 4711.5}                | fraction     | count
+            {"cents": 4711.5}                | fraction     | cents
+            {"count": 47110000000.0}         | out of range | count
+            {"cents": 9223372036854775808.0} | out of range | cents
+            {"ratio": 4711e600}              | out of range | ratio
+            """)
+    void rejectsLossyOptionalNumbers(String payload, String problem, String field) {
+        assertThatThrownBy(() -> readOptionals(payload))
+                .isInstanceOf(PayloadUnreadable.class)
+                .hasMessageContainingAll(problem, " " + field + " ");
+    }
+
+    @Test
+    void readsExactOrAbsentOptionalNumbers() throws Exception {
+        assertThat(readOptionals("{\"count\": 42.0, \"cents\": 9007199254740993.0, \"ratio\": 1.5}"))
+                .isEqualTo(
+                        new Optionals(OptionalInt.of(42), OptionalLong.of(9007199254740993L), OptionalDouble.of(1.5)));
+        Optionals empty = new Optionals(OptionalInt.empty(), OptionalLong.empty(), OptionalDouble.empty());
+        assertThat(readOptionals("{\"count\": null, \"cents\": null, \"ratio\": null}"))
+                .isEqualTo(empty);
+        assertThat(readOptionals("{}")).isEqualTo(empty);
+    }
+
+    @Test
+    void keepsTheMappersOwnDeserializersOfNumbers() throws Exception {
+        record Own(Long boxed, OptionalInt optional, boolean plain) {}
+        PayloadCodec own = isJackson3
+                ? new Jackson3Codec(JsonMapper.builder()
+                        .addModule(new tools.jackson.databind.module.SimpleModule()
+                                .addDeserializer(Long.class, constantInJackson3(1L))
+                                .addDeserializer(boolean.class, constantInJackson3(true))
+                                .addDeserializer(OptionalInt.class, constantInJackson3(OptionalInt.of(2))))
+                        .build())
+                : new Jackson2Codec(new ObjectMapper()
+                        .findAndRegisterModules()
+                        .registerModule(new SimpleModule()
+                                .addDeserializer(Long.class, constantInJackson2(1L))
+                                .addDeserializer(boolean.class, constantInJackson2(true))
+                                .addDeserializer(OptionalInt.class, constantInJackson2(OptionalInt.of(2)))));
+
+        byte[] payload = "{\"boxed\": 7, \"optional\": 7, \"plain\": \"Y\"}".getBytes(StandardCharsets.UTF_8);
+        assertThat(own.read(payload, Own.class)).isEqualTo(new Own(1L, OptionalInt.of(2), true));
+    }
+
+    private static <T> JsonDeserializer<T> constantInJackson2(T value) {
+        return new JsonDeserializer<>() {
+            @Override
+            public T deserialize(JsonParser parser, DeserializationContext context) {
+                return value;
+            }
+        };
+    }
+
+    private static <T> ValueDeserializer<T> constantInJackson3(T value) {
+        return new ValueDeserializer<>() {
+            @Override
+            public T deserialize(
+                    tools.jackson.core.JsonParser parser, tools.jackson.databind.DeserializationContext context) {
+                return value;
+            }
+        };
+    }
+
     @Test
     void mapUpcastersChainWithTreeUpcasters() throws Exception {
         Handlers handlers = Handlers.builder()
@@ -227,6 +304,10 @@ class PayloadReaderTest {
 
     private Mixed readMixed(Handlers handlers, String payload) throws PayloadUnreadable {
         return read(handlers, "ship", payload, new Ship(Optional.empty()), Mixed.class);
+    }
+
+    private Optionals readOptionals(String payload) throws PayloadUnreadable {
+        return read(Handlers.none(), "ship", payload, new Ship(Optional.empty()), Optionals.class);
     }
 
     private void assertUnreadable(String payload, String problem) {
