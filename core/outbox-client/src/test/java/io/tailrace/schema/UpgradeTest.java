@@ -41,7 +41,7 @@ class UpgradeTest {
 
     private static final int LATEST_RELEASE = 23;
 
-    /** The releases by their last schema version. */
+    /** The first release of each schema version. */
     private static final Map<Integer, String> RELEASES = Map.of(
             FIRST_RELEASE,
             "0.1.0",
@@ -173,10 +173,12 @@ class UpgradeTest {
                 .isEqualTo("IGNORED");
     }
 
-    @Test
-    void releasedFilesChangeOnlyWithHigherRevision() throws IOException {
+    /** These releases have the same tables, and differ in the revision of their repeatable files. */
+    @ParameterizedTest
+    @ValueSource(strings = {"0.6.0", "0.7.0"})
+    void releasedFilesChangeOnlyWithHigherRevision(String release) throws IOException {
         List<MigrationHistory.Entry> released = Pattern.compile("checksum\\) VALUES \\((\\d+), '(\\w+)', '(\\w+)'")
-                .matcher(readReleasedFile(LATEST_RELEASE, Scope.ALL.name()))
+                .matcher(readReleasedFile(release, Scope.ALL.name()))
                 .results()
                 .map(row -> new MigrationHistory.Entry(Integer.parseInt(row.group(1)), row.group(2), row.group(3)))
                 .toList();
@@ -362,7 +364,10 @@ class UpgradeTest {
     }
 
     private static String readReleasedFile(int version, String name) throws IOException {
-        String release = Objects.requireNonNull(RELEASES.get(Math.max(version, FIRST_RELEASE)));
+        return readReleasedFile(Objects.requireNonNull(RELEASES.get(Math.max(version, FIRST_RELEASE))), name);
+    }
+
+    private static String readReleasedFile(String release, String name) throws IOException {
         try (FileSystem files = FileSystems.newFileSystem(archive(release))) {
             return Files.readString(files.getPath(name + ".sql"));
         }

@@ -146,11 +146,16 @@ class RecordedInstallationTest {
         }
     }
 
-    /** Like {@link #tenantsOutcomesAndChangedInstallationContinue}, with the features of 0.6.0. */
+    /** Like {@link #tenantsOutcomesAndChangedInstallationContinue}, with the features of 0.6.0 and 0.7.0. */
     @ParameterizedTest
-    @ValueSource(booleans = {true, false})
-    void cancelledEventAndLostRequestFreeTheirKeys(boolean migrated, Stack stack) throws Exception {
-        try (ArchivedInstallation installation = restore("installation-0.6.0.zip.gz", stack);
+    @CsvSource({
+        "installation-0.6.0.zip.gz, true",
+        "installation-0.6.0.zip.gz, false",
+        "installation-0.7.0.zip.gz, true",
+        "installation-0.7.0.zip.gz, false"
+    })
+    void cancelledEventAndLostRequestFreeTheirKeys(String recorded, boolean migrated, Stack stack) throws Exception {
+        try (ArchivedInstallation installation = restore(recorded, stack);
                 TestPipeline pipeline = open(installation, migrated, stack)) {
             TestApplication app = TestApplication.attach(stack);
             RecordedInterventions interventions = new RecordedInterventions(app, pipeline);
