@@ -38,7 +38,9 @@ final class ExactNumberModifier extends BeanDeserializerModifier {
     @Override
     public JsonDeserializer<?> modifyReferenceDeserializer(
             DeserializationConfig config, ReferenceType type, BeanDescription bean, JsonDeserializer<?> delegate) {
-        return wrap(type.getRawClass(), delegate);
+        // An application's deserializer may convert a fraction on purpose.
+        boolean isJacksons = delegate.getClass().getName().startsWith("com.fasterxml.jackson.");
+        return isJacksons ? wrap(type.getRawClass(), delegate) : delegate;
     }
 
     private static JsonDeserializer<?> wrap(Class<?> type, JsonDeserializer<?> delegate) {

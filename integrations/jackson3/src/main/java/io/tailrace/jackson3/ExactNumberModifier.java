@@ -62,7 +62,9 @@ final class ExactNumberModifier extends ValueDeserializerModifier {
             ReferenceType type,
             BeanDescription.Supplier bean,
             ValueDeserializer<?> delegate) {
-        return wrap(type.getRawClass(), delegate);
+        // An application's deserializer may convert a fraction on purpose.
+        boolean isJacksons = delegate.getClass().getName().startsWith("tools.jackson.");
+        return isJacksons ? wrap(type.getRawClass(), delegate) : delegate;
     }
 
     private static ValueDeserializer<?> wrap(Class<?> type, ValueDeserializer<?> delegate) {

@@ -257,7 +257,7 @@ class PayloadReaderTest {
                                 .addDeserializer(boolean.class, constantInJackson2(true))
                                 .addDeserializer(OptionalInt.class, constantInJackson2(OptionalInt.of(2)))));
 
-        byte[] payload = "{\"boxed\": 7, \"optional\": 7, \"plain\": \"Y\"}".getBytes(StandardCharsets.UTF_8);
+        byte[] payload = "{\"boxed\": 7, \"optional\": 7.5, \"plain\": \"Y\"}".getBytes(StandardCharsets.UTF_8);
         assertThat(own.read(payload, Own.class)).isEqualTo(new Own(1L, OptionalInt.of(2), true));
     }
 
