@@ -293,6 +293,34 @@ class CrashSuspectsTest {
         }
     }
 
+    /** The replayed row's record arrives in the same queue, so a suspect that kept trying would block the key for good. */
+    @Test
+    void suspectWaitsBehindRowThatIsReplayedBetweenItsClaims(Stack stack) throws Exception {
+        try (ExecutorFixture shop = ExecutorFixture.open(stack)) {
+            UUID replayed = shop.insert("ship", "a");
+            stack.execute("UPDATE tailrace.internal_command SET status = 'DEAD', turn = 1, place = 0");
+            UUID suspect = shop.sendDue("ship", "a");
+            killInTheHandler(shop);
+            AtomicInteger runs = new AtomicInteger();
+            shop.executor(EffectHandlers.handler("ship", command -> {
+                if (runs.incrementAndGet() == 1) {
+                    stack.execute("SELECT tailrace.requeue_command('" + replayed + "')");
+                    throw new SQLException("once more", "40001");
+                }
+                return Result.success();
+            }));
+            shop.awaitStatus(replayed, "PENDING");
+            shop.sendDue(replayed, "ship", "a", 2);
+
+            shop.awaitStatus(replayed, "COMPLETED");
+            assertThat(shop.repliesTo(suspect, 1).get(0)).containsEntry("tailrace-kind", "behind");
+            shop.dispatch(shop.replyRecordsTo(suspect, 1).get(0));
+            assertThat(failureColumns(shop.awaitStatus(suspect, "COMPLETED")))
+                    .isEqualTo(Map.of("status", "COMPLETED", "attempts", "0", "last_error", ""));
+            assertThat(shop.effectsOf("a")).containsExactly(replayed.toString(), suspect.toString());
+        }
+    }
+
     private static void killInTheHandler(ExecutorFixture shop) {
         try (ChildJvm child = KilledExecutorTest.child(shop, 60_000)) {
             child.awaitLine("in the handler", ExecutorFixture.TIMEOUT.multipliedBy(4));

@@ -202,7 +202,11 @@ final class RowStamper {
     /** The queued rows of a waiting row's key are stamped as blocked in the same transaction. */
     private void commitWaiting(Connection connection, KeyBatch batch, Claim claim, Place place, ExecutorReply reply)
             throws SQLException {
-        commit(connection, batch, reply, stampBlocked(connection, claim, place.packed(), blockable(batch), claim.id()));
+        commit(
+                connection,
+                batch,
+                reply,
+                stampBlocked(connection, batch, claim, place.packed(), blockable(batch), claim.id()));
     }
 
     private void report(Connection connection, KeyBatch batch, Claim claim) throws SQLException {
@@ -275,7 +279,7 @@ final class RowStamper {
         List<RowTask> queued = new ArrayList<>(List.of(batch.current()));
         queued.addAll(blockable(batch));
         Map<RowTask, ExecutorReply> blocked =
-                stampBlocked(connection, claim, claim.place().packed() - 1, queued, claim.blockerId());
+                stampBlocked(connection, batch, claim, claim.place().packed() - 1, queued, claim.blockerId());
         if (blocked.containsKey(batch.current())) {
             commit(connection, batch, null, blocked);
         } else {
@@ -293,14 +297,23 @@ final class RowStamper {
     }
 
     private Map<RowTask, ExecutorReply> stampBlocked(
-            Connection connection, Claim claim, long after, List<RowTask> queued, @Nullable UUID blocker)
+            Connection connection,
+            KeyBatch batch,
+            Claim claim,
+            long after,
+            List<RowTask> queued,
+            @Nullable UUID blocker)
             throws SQLException {
         String key = claim.requireRow().orderingKey();
         if (key == null || queued.isEmpty()) {
             return Map.of();
         }
-        List<ClaimRequest> requests =
-                queued.stream().map(task -> task.record().row()).toList();
+        // A suspect's provisional failure has raised the row's revision above its record's. The claim has the new one.
+        List<ClaimRequest> requests = queued.stream()
+                .map(task -> task == batch.current()
+                        ? claim.request()
+                        : task.record().row())
+                .toList();
         Map<UUID, Stamp> stamps = new HashMap<>();
         // After a failover two records of one row may both pass the fence. The later stamp counts.
         table.stampBlocked(connection, key, after, requests).forEach(stamp -> stamps.put(stamp.id(), stamp));
