@@ -30,7 +30,7 @@
     <dependency>
       <groupId>io.tailrace</groupId>
       <artifactId>tailrace-runtime</artifactId>
-      <version>0.7.0-SNAPSHOT</version>
+      <version>0.7.0</version>
     </dependency>
     <dependency>
       <groupId>io.quarkus</groupId>
@@ -47,7 +47,7 @@
     <dependency>
       <groupId>io.tailrace</groupId>
       <artifactId>tailrace-testing-postgres</artifactId>
-      <version>0.7.0-SNAPSHOT</version>
+      <version>0.7.0</version>
       <scope>test</scope>
     </dependency>
     <dependency>

@@ -27,7 +27,7 @@
     <dependency>
       <groupId>io.tailrace</groupId>
       <artifactId>tailrace-spring-boot-starter-executor</artifactId>
-      <version>0.7.0-SNAPSHOT</version>
+      <version>0.7.0</version>
     </dependency>
     <dependency>
       <groupId>org.springframework.boot</groupId>
@@ -44,7 +44,7 @@
     <dependency>
       <groupId>io.tailrace</groupId>
       <artifactId>testing</artifactId>
-      <version>0.7.0-SNAPSHOT</version>
+      <version>0.7.0</version>
       <scope>test</scope>
     </dependency>
     <dependency>
