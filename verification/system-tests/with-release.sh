@@ -3,7 +3,7 @@
 #     verification/system-tests/with-release.sh [commit]      by default the last release; docs/run/upgrade.md lists them
 set -e
 cd "$(dirname "$0")/../.."
-release=${1:-a1dfa6e}
+release=${1:-06c10a7}
 built=$PWD/verification/system-tests/target/release-$release
 if [ ! -d "$built/cli/target/tailrace/lib" ]; then
     mkdir -p "$built"
