@@ -6,7 +6,7 @@
 
   <groupId>io.tailrace</groupId>
   <artifactId>tailrace</artifactId>
-  <version>0.7.0</version>
+  <version>0.8.0-SNAPSHOT</version>
   <packaging>pom</packaging>
 
   <name>Tailrace</name>
@@ -1011,6 +1011,25 @@
       <id>publish</id>
       <properties>
         <maven.test.skip>true</maven.test.skip>
+        <!-- What applications use, below io/tailrace: whole packages, and classes of packages that also have internal ones. -->
+        <supported.classes>
+          client/* client/trace/* jackson3/* migrations/Flyway* migrations/Liquibase*
+          opentelemetry/* testing/* testing/postgres/TestDatabase
+          executor/handler/* executor/jta/* executor/method/* executor/payload/* executor/CommandExecutor executor/FastPath
+          contract/config/*Config contract/config/ConfigReader contract/config/DeadLetterPolicy contract/config/Origin
+          contract/config/Problem contract/config/Secret contract/config/StatedSettings contract/config/Surroundings
+          contract/Health contract/Part contract/format/Checked contract/format/Violation
+          contract/format/Contract contract/format/Contracts contract/format/InvalidContractException
+          contract/name/Namespace contract/name/RowName contract/name/TableNames contract/name/Topics
+          contract/record/Bytes contract/record/Origin contract/record/OutboxMode contract/record/Reason
+          contract/retry/RetryPolicy contract/route/OnDeadLetter contract/route/PartitionKey
+          contract/schedule/Occurrence contract/schedule/Schedule contract/timing/Timing
+          connect/CaptureConnector connect/ProducerObserver console/Console console/ConsoleOptions console/ConsoleServlet
+          operations/upkeep/Rhythm operations/upkeep/Upkeep schema/MigrationReport schema/SchemaUpdate schema/Scope
+          runtime/Tailrace runtime/config/ConfigCustomizer runtime/parts/PartType
+          spring/test/* spring/dev/TailracePipelineTest spring/kafka/PayloadReader spring/PayloadWriter spring/SpringTransactions
+          spring/TailraceData* spring/TailraceLifecycle spring/TailraceTemplate spring/TenantHolder
+        </supported.classes>
       </properties>
       <build>
         <plugins>
@@ -1043,14 +1062,13 @@
                 </goals>
                 <configuration>
                   <source><![CDATA[
-                    import java.nio.file.Files;
-                    released = new File(session.getRequest().getMultiModuleProjectDirectory(), "docs/reference/released/java.txt");
+                    sources = new File(project.getBuild().getSourceDirectory());
+                    patterns = project.getProperties().getProperty("supported.classes").trim().replaceAll("(\\S+)\\s*", "io/tailrace/$1.java,");
                     supported = new TreeSet();
-                    for (line : Files.readAllLines(released.toPath())) {
-                        path = line.replaceFirst("([A-Z]\\w*).*", "$1").replace('.', '/') + ".java";
-                        if (new File(project.getBuild().getSourceDirectory(), path).exists()) {
+                    if (sources.exists()) {
+                        for (path : org.codehaus.plexus.util.FileUtils.getFileNames(sources, patterns, "**/SeparateTransactions.java,**/ContractsConfig.java,**/InboundConfig.java", false)) {
                             supported.add(path);
-                            supported.add(path.replaceFirst("\\w+[.]java", "package-info.java"));
+                            supported.add(path.replaceFirst("[\\w-]+[.]java", "package-info.java"));
                         }
                     }
                     project.getProperties().setProperty("supported.sources", supported.isEmpty() ? "none" : supported.toString().replaceAll("[\\[\\] ]", ""));
@@ -1261,21 +1279,6 @@
         <!-- The test prints the table of results. -->
         <test.output.to.file>false</test.output.to.file>
         <test.excluded>none</test.excluded>
-        <test.servers>true</test.servers>
-        <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
-      </properties>
-    </profile>
-
-    <!-- -Dsurface.record: runs only the compatibility tests, and records additions in docs/reference/released -->
-    <profile>
-      <id>surface</id>
-      <activation>
-        <property>
-          <name>surface.record</name>
-        </property>
-      </activation>
-      <properties>
-        <test>ReleasedSurfaceTest,MetricNamesTest,DevTest</test>
         <test.servers>true</test.servers>
         <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
       </properties>

@@ -55,7 +55,7 @@ tests_of_module() {
         integrations/runtime) others="cli $system/deployment" ;;
         integrations/spring/*) others=integrations/spring ;;
     esac
-    # The rules of the repository and the released names concern every module.
+    # The rules of the repository and the reference pages concern every module.
     find_tests <<<"$1 $others $system/repository $system/surface"
 }
 

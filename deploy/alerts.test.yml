@@ -488,7 +488,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical}
             exp_annotations:
-              summary: A dead letter has stopped its key. Newer rows wait for an operator.
+              summary: A dead letter has stopped its key. Fix the cause that tailrace status names, then run tailrace dlq replay.
               runbook: runbooks/TailraceKeysStopped.md
       - {alertname: TailraceKeysStopped, eval_time: 12m}
 

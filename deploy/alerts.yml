@@ -200,7 +200,7 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: A dead letter has stopped its key. Newer rows wait for an operator.
+          summary: A dead letter has stopped its key. Fix the cause that tailrace status names, then run tailrace dlq replay.
           runbook: runbooks/TailraceKeysStopped.md
       - alert: TailraceKeyBlocked
         expr: max by (namespace) (tailrace_router_oldest_blocked_age_seconds) > 3600

@@ -7,7 +7,7 @@
   <parent>
     <groupId>io.tailrace</groupId>
     <artifactId>tailrace</artifactId>
-    <version>0.7.0</version>
+    <version>0.8.0-SNAPSHOT</version>
     <relativePath>../../pom.xml</relativePath>
   </parent>
 
@@ -139,7 +139,6 @@
                     <include name="SECURITY.md"/>
                     <include name="docs/**/*.md"/>
                     <include name="docs/*.png"/>
-                    <include name="docs/reference/released/*.txt"/>
                     <include name="connect-config/*"/>
                     <include name="deploy/README.md"/>
                     <include name="deploy/alerts.yml"/>

@@ -19,7 +19,7 @@
     <dependency>
       <groupId>io.tailrace</groupId>
       <artifactId>tailrace-spring-boot-starter-executor</artifactId>
-      <version>0.7.0</version>
+      <version>0.8.0-SNAPSHOT</version>
     </dependency>
     <dependency>
       <groupId>org.springframework.boot</groupId>
@@ -40,7 +40,7 @@
     <dependency>
       <groupId>io.tailrace</groupId>
       <artifactId>tailrace-spring-boot-starter-test</artifactId>
-      <version>0.7.0</version>
+      <version>0.8.0-SNAPSHOT</version>
       <scope>test</scope>
     </dependency>
     <dependency>

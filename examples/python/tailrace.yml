@@ -10,6 +10,8 @@ kafka:
 http: {enabled: false} # no port for metrics, so that further executors can run on this machine
 
 executor:
+  retry-by-name:
+    shop.export-orders: {on-dead-letter: continue} # a failed export must not stop the next one
   webhooks:
     shop.*: # every job of the shop, so a new job changes nothing here
       url: ${SHOP_URL:-http://127.0.0.1:8000}/jobs

@@ -30,7 +30,7 @@
     <dependency>
       <groupId>io.tailrace</groupId>
       <artifactId>tailrace-runtime</artifactId>
-      <version>0.7.0</version>
+      <version>0.8.0-SNAPSHOT</version>
     </dependency>
     <dependency>
       <groupId>io.quarkus</groupId>
@@ -47,7 +47,7 @@
     <dependency>
       <groupId>io.tailrace</groupId>
       <artifactId>tailrace-testing-postgres</artifactId>
-      <version>0.7.0</version>
+      <version>0.8.0-SNAPSHOT</version>
       <scope>test</scope>
     </dependency>
     <dependency>

@@ -13,7 +13,7 @@
   <version>1</version>
 
   <properties>
-    <tailrace.version>0.7.0</tailrace.version>
+    <tailrace.version>0.8.0-SNAPSHOT</tailrace.version>
   </properties>
 
   <dependencyManagement>

@@ -175,7 +175,7 @@ class Scenarios(unittest.TestCase):
 
     def test_job_that_gunicorn_kills_dies_and_tells_the_application(self):
         job = self.add("shop.work", WORKER_TIMEOUT * 4 / 3, max_attempts=1, on_dead="shop.work-died")
-        self.add("shop.work", 0)
+        self.add("shop.work", 0, key="other")  # The dead job stops its own key.
         deaths = servers.until("the application is told", lambda: [d for d in records("death") if d["job"] == job])
         # Depending on its version, gunicorn answers 500, or closes the connection, which uses no attempt the first time.
         self.assert_outcomes({job: (2 if answered(502)[job] else 1, "DEAD")})

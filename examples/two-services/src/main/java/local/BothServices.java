@@ -27,7 +27,7 @@ public class BothServices {
 
         var orders = shop.getBean(Shop.class);
         orders.place("ada", 1200);
-        orders.place("ada", -500); // This one breaks the contract.
+        orders.place("bob", -500); // This one breaks the contract.
         orders.place("ada", 3000);
     }
 }

@@ -23,6 +23,7 @@ import io.tailrace.engine.publish.BatchListener;
 import io.tailrace.engine.publish.BatchPublisher;
 import io.tailrace.engine.publish.CaptureProgress;
 import io.tailrace.engine.publish.CaptureSettingsFactory;
+import io.tailrace.engine.publish.DueHeartbeats;
 import io.tailrace.engine.publish.EngineTopics;
 import io.tailrace.engine.publish.ExternalProducer;
 import io.tailrace.engine.publish.RawProducer;
@@ -86,6 +87,7 @@ final class EngineRun {
     private boolean amongStandbys;
     private @Nullable RawProducer producer;
     private @Nullable BackgroundLoop topicWatch;
+    private @Nullable DueHeartbeats dueHeartbeats;
     private @Nullable BatchPublisher publisher;
     private volatile @Nullable WalStream stream;
 
@@ -167,7 +169,9 @@ final class EngineRun {
                 from.resourceIds().publicationVersion(),
                 () -> ended.complete("the publication or a partition was altered and is checked again"));
         topicWatch = topics.watch(ids, () -> ended.complete("a topic was deleted, so the topics are checked again"));
+        progress.dueTimes().continueAt(last);
         startStream(rawProducer, from, maxRecordBytes, facts);
+        dueHeartbeats = new DueHeartbeats(source.scheduledCommands(), progress, config.slot()).start();
         // Otherwise the engine of an idle database would not be ready before the next periodic heartbeat.
         source.writeHeartbeat();
         LOG.info(
@@ -205,6 +209,9 @@ final class EngineRun {
         boolean stopped = true;
         if (topicWatch != null) {
             topicWatch.stopNow();
+        }
+        if (dueHeartbeats != null) {
+            dueHeartbeats.close();
         }
         try {
             if (publisher != null && !publisher.stop(min(BATCH_STOP_TIMEOUT, timeout.dividedBy(2)))) {

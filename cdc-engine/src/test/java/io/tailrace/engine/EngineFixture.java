@@ -134,7 +134,6 @@ final class EngineFixture implements AutoCloseable {
                 new RouterConfig(
                         new RoutesConfig(RoutesConfig.Default.CONTEXT, List.of()),
                         RetryPolicy.EVENTS,
-                        RouterConfig.Guarantee.EXACTLY_ONCE,
                         Duration.ofMillis(20),
                         1,
                         Path.of("unused"),

@@ -7,15 +7,12 @@ import io.tailrace.broker.history.Activity;
 import io.tailrace.contract.Health;
 import io.tailrace.engine.publish.CaptureProgress;
 import io.tailrace.testkit.MetricsReference;
-import io.tailrace.testkit.ReleasedSurface;
 import java.time.Clock;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 /** Tests that the metrics reference lists exactly the engine's metrics. */
 class MetricNamesTest {
-
-    private static final String NAMES = "tailrace_engine_[a-z_]+";
 
     @Test
     void referenceListsEveryMetric() throws Exception {
@@ -28,7 +25,6 @@ class MetricNamesTest {
                 new Activity());
 
         MetricsReference.assertListed("Engine", registry);
-        ReleasedSurface.of("metrics", NAMES).assertCompatible(MetricsReference.withLabels(registry));
         assertThat(MetricsReference.meters(registry))
                 .allSatisfy(
                         id -> assertThat(id.getDescription()).as(id.getName()).isNotBlank());

@@ -146,6 +146,7 @@ class RecoveryTest {
                 EngineFixture.dropSlotSql(slot(stack)),
                 "SELECT tailrace.requeue_command('" + dead + "')",
                 "SELECT tailrace.reschedule_command('" + moved + "', '2030-01-01Z')");
+        Instant beforeRecovery = Instant.now();
 
         RecoveryReport report = recover(stack, request(RecoveryMode.FROM_TABLE, false));
 
@@ -171,6 +172,10 @@ class RecoveryTest {
         assertThat(actions.get(moved))
                 .containsEntry("tailrace-control", "reschedule")
                 .containsEntry("tailrace-not-before", "1893456000000");
+        // A later time would release scheduled commands ahead of those that the new slot still holds.
+        assertThat(actions.values())
+                .allSatisfy(action -> assertThat(Instant.parse(String.valueOf(action.get("ce_time"))))
+                        .isBefore(beforeRecovery));
     }
 
     private static String insertCommand(String id) {

@@ -126,7 +126,7 @@ class DeclaredSubscriptionTest {
                 stack,
                 "application",
                 stack.bootstrapServers(),
-                "topics: {partitions: 1}\nredact: {events: {'*': [card]}}\nretention: {done: 0s}");
+                "topics: {partitions: 1}\nredact: {events: {'*': [card]}}\nretention: {done: 0s, dead: 30d}");
         TailraceConfig config = migrate(stack, file);
         Duration pace = Duration.ofSeconds(2);
         Duration never = Duration.ofHours(1);

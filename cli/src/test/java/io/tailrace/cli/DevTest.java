@@ -200,8 +200,8 @@ class DevTest {
     }
 
     private void insert(String name, String payload) throws SQLException {
-        execute("INSERT INTO tailrace.outbox (event_name, ordering_key, payload, tenant_id) VALUES ('" + name
-                + "', 'k', '" + payload + "', 'acme')");
+        execute("INSERT INTO tailrace.outbox (event_name, ordering_key, payload, tenant_id) VALUES ('" + name + "', '"
+                + name + "', '" + payload + "', 'acme')");
     }
 
     private void execute(String sql) throws SQLException {

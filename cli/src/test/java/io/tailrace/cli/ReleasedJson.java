@@ -7,7 +7,7 @@ import io.tailrace.broker.client.AdminCalls;
 import io.tailrace.broker.client.KafkaClients;
 import io.tailrace.cli.CliRunner.CliResult;
 import io.tailrace.runtime.config.ConfigFile;
-import io.tailrace.testkit.ReleasedSurface;
+import io.tailrace.testkit.ReleasedNames;
 import io.tailrace.testkit.TcpProxy;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -30,7 +30,7 @@ final class ReleasedJson {
             INSERT INTO tailrace.subscription_start VALUES ('billing', 'sales.*', now(), false);
             SELECT tailrace.declare_schedule('report', 'unhandled', '@yearly')""".formatted(COMMAND);
 
-    private final ReleasedSurface released = ReleasedSurface.of("json");
+    private final ReleasedNames released = new ReleasedNames("cli/src/test/resources/json-fields.txt");
     private final JsonFields fields = new JsonFields();
     private final Path config;
 
@@ -88,7 +88,7 @@ final class ReleasedJson {
                 Files.readString(config).replace("namespace: dev", "namespace: other"));
         add(foreign, "engine check");
         add(foreign, "db check");
-        released.assertCompatible(fields.lines());
+        released.assertKept(fields.lines());
     }
 
     private void addCommandActions() throws IOException {
@@ -160,8 +160,9 @@ final class ReleasedJson {
                 .atMost(Duration.ofMinutes(1))
                 .untilAsserted(() -> {
                     once(verb, arguments);
-                    assertThat(ReleasedSurface.of("json", verb).lines())
-                            .filteredOn(line -> !fields.lines().contains(line))
+                    assertThat(released.lines())
+                            .filteredOn(line -> line.startsWith(verb + ": ")
+                                    && !fields.lines().contains(line))
                             .as("released fields that are missing")
                             .isEmpty();
                 });

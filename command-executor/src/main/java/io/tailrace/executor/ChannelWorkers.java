@@ -30,7 +30,7 @@ import io.tailrace.executor.run.ChannelHandlers;
 import io.tailrace.executor.run.DatabaseMonitor;
 import io.tailrace.executor.run.HandlerWatchdog;
 import io.tailrace.executor.run.OutcomeLog;
-import io.tailrace.executor.run.RawPayloadLoader;
+import io.tailrace.executor.run.PayloadLoader;
 import io.tailrace.executor.run.RowWorker;
 import io.tailrace.executor.run.WorkerContext;
 import io.tailrace.executor.scrub.RowScrubber;
@@ -129,8 +129,7 @@ final class ChannelWorkers implements AutoCloseable {
         PauseManager pauses = closeOnStop(new PauseManager(config, name, pool, handlers::hasHandler, metrics));
         Limits limits = closeOnStop(
                 new Limits(config, name, pool, handlers::hasHandler, queues, longestLimitedRun(handlers), metrics));
-        RawPayloadLoader payloads =
-                new RawPayloadLoader(config.kafka(), config.topicNames().rawEvents());
+        PayloadLoader payloads = new PayloadLoader(config);
         RowScrubber scrubber = new RowScrubber(config, metrics);
         OutcomeLog log = new OutcomeLog(handlers, metrics);
         WorkerContext shared = new WorkerContext(

@@ -40,7 +40,7 @@ final class ExecutorPool extends HikariDataSource {
     /** The pool keeps as many connections as it has lent at once during such an interval, and one more. */
     private static final Duration SHRINK_INTERVAL = Duration.ofSeconds(10);
 
-    /** For a channel's pauses, leases, flushes and checks, besides its own connection. */
+    /** For a channel's pauses, leases and checks, besides its own connection. */
     private static final int BACKGROUND_CONNECTIONS = 3;
 
     /** Each claim sets these values too. That costs the server six system calls, unless its session already has them. */

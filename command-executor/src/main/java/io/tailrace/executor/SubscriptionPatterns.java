@@ -3,6 +3,7 @@ package io.tailrace.executor;
 import io.tailrace.broker.client.AdminCalls;
 import io.tailrace.broker.topic.OperationsTopic;
 import io.tailrace.broker.topic.PatternHistory;
+import io.tailrace.broker.topic.RecordedDeadLetterPolicies;
 import io.tailrace.broker.topic.RecordedSubscriptions;
 import io.tailrace.contract.config.RetentionConfig;
 import io.tailrace.contract.config.SubscribedTopics;
@@ -196,6 +197,7 @@ final class SubscriptionPatterns implements PatternHandover.Patterns {
         Role next = findRole(admin);
         // The widest running member has the last word, because it reads the events.
         if (next != Role.YIELD && (!isRecorded || next != current)) {
+            new RecordedDeadLetterPolicies(recorded.config()).write(subscription);
             record();
             isRecorded = true;
         }

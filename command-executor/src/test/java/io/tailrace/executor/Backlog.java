@@ -35,7 +35,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * An executor whose only worker is held until a backlog of commands or events has formed. Each run writes a row of
- * {@code effect}, with its transaction, its contexts, and whether its commit has waited for the flush.
+ * {@code effect}, with its transaction and its contexts.
  */
 final class Backlog implements AutoCloseable {
 
@@ -68,16 +68,8 @@ final class Backlog implements AutoCloseable {
             ExecutorConfig.MissingHandler.DEAD,
             Duration.ofSeconds(5));
 
-    private static final String RECORD_COMMITS = """
-            ALTER TABLE effect ADD xid xid8 DEFAULT pg_current_xact_id(), ADD origin text, ADD thread text, ADD session text,
-                ADD is_unflushed boolean;
-            CREATE FUNCTION record_commit() RETURNS trigger LANGUAGE plpgsql AS $$
-                BEGIN
-                    UPDATE public.effect SET is_unflushed = current_setting('synchronous_commit') = 'off' WHERE n = NEW.n;
-                    RETURN NULL;
-                END $$;
-            CREATE CONSTRAINT TRIGGER record_commit AFTER INSERT ON effect INITIALLY DEFERRED
-                FOR EACH ROW EXECUTE FUNCTION record_commit()""";
+    private static final String ADD_COLUMNS =
+            "ALTER TABLE effect ADD xid xid8 DEFAULT pg_current_xact_id(), ADD origin text, ADD thread text, ADD session text";
 
     final ExecutorFixture shop;
     final CountingManager manager = new CountingManager();
@@ -96,18 +88,36 @@ final class Backlog implements AutoCloseable {
     private int rows;
 
     Backlog(Stack stack, Mode mode) throws SQLException {
+        this(stack, mode, ONE_PATIENT_WORKER);
+    }
+
+    Backlog(Stack stack, Mode mode, ExecutorConfig executor) throws SQLException {
         this.mode = mode;
-        this.shop = ExecutorFixture.open(stack, ONE_PATIENT_WORKER);
+        this.shop = ExecutorFixture.open(stack, executor);
         this.table = mode.isEvents() ? "tailrace.delivery" : "tailrace.internal_command";
         this.topic = mode.isEvents()
                 ? stack.createTopic("events.shop", 1)
                 : shop.config.topicNames().commands();
         this.writer = stack.connect();
-        stack.execute(RECORD_COMMITS);
+        stack.execute(ADD_COLUMNS);
     }
 
     /** Starts the executor, and returns once its worker is held. */
     void start(boolean sharesTransaction, RunInterceptor... interceptors) throws Exception {
+        SubscriptionConfig billing = new SubscriptionConfig(
+                SUBSCRIPTION, List.of("shop.*"), SubscriptionConfig.From.EARLIEST, 1, ExecutorTestConfigs.FAST_RETRY);
+        startExecutor(billing, sharesTransaction, interceptors);
+        send("shop.hold", "hold", "nobody", "nobody");
+        assertThat(held.await(2, TimeUnit.MINUTES)).isTrue();
+    }
+
+    /** Instead of holding a worker, starts the executor after the rows were sent. Returns when all have run. */
+    void runAtOnce(boolean sharesTransaction) {
+        startExecutor(new SubscriptionConfig(SUBSCRIPTION, List.of("shop.*")), sharesTransaction);
+        shop.awaitCount("SELECT count(*) FROM effect", rows);
+    }
+
+    private void startExecutor(SubscriptionConfig billing, boolean sharesTransaction, RunInterceptor... interceptors) {
         Handlers.Builder handlers = Handlers.builder();
         for (Handler handler : List.of(new Handler("shop.hold", false), new Handler("shop.ship", sharesTransaction))) {
             if (mode.isEvents()) {
@@ -120,12 +130,8 @@ final class Backlog implements AutoCloseable {
         if (mode.isManaged()) {
             handlers.transactions(manager);
         }
-        SubscriptionConfig billing = new SubscriptionConfig(
-                SUBSCRIPTION, List.of("shop.*"), SubscriptionConfig.From.EARLIEST, 1, ExecutorTestConfigs.FAST_RETRY);
         shop.executor(
                 shop.config.subscribing(mode.isEvents() ? List.of(billing) : List.of()), registry, handlers.build());
-        send("shop.hold", "hold", "nobody", "nobody");
-        assertThat(held.await(2, TimeUnit.MINUTES)).isTrue();
     }
 
     /** Sets the thread's tenant and user. */

@@ -16,24 +16,16 @@ import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Commands and events share flushes and transactions alike, on the executor's pool and under a transaction manager. */
+/** Commands and events share transactions alike, on the executor's pool and under a transaction manager. */
 @RealParts
 class BacklogTest {
-
-    /** Undoes the first commit that has not waited for its flush, as a crash does whose server is back at once. */
-    private static final String LOSE_FIRST_UNFLUSHED = """
-            WITH undone AS (DELETE FROM effect WHERE is_unflushed AND NOT EXISTS (SELECT FROM lost) RETURNING command),
-                 events AS (DELETE FROM tailrace.delivery WHERE event_id IN (TABLE undone)),
-                 commands AS (UPDATE tailrace.internal_command SET status = 'PENDING', completed_at = NULL WHERE id IN (TABLE undone))
-            INSERT INTO lost TABLE undone""";
 
     /** The interceptor does not allow shared sessions, so the handler's wish to share must have no effect. */
     @ParameterizedTest
     @EnumSource(names = {"MANAGED_COMMANDS", "MANAGED_EVENTS"})
-    void managedRowTakesTwoRoundTripsAndSharesItsFlush(Mode mode, Stack stack) throws Exception {
+    void managedRowTakesTwoRoundTrips(Mode mode, Stack stack) throws Exception {
         try (Backlog backlog = new Backlog(stack, mode)) {
             backlog.start(true, backlog.context(false));
             for (int key = 0; key < 10; key++) {
@@ -42,27 +34,10 @@ class BacklogTest {
             backlog.drain();
 
             assertThat(backlog.transactions("true")).isEqualTo(40);
-            assertThat(backlog.effects("is_unflushed")).isPositive();
             assertThat(backlog.effects("origin = thread AND origin = session")).isEqualTo(40);
             // The row that held the worker has a transaction too, and each other handler sends one statement.
             assertThat(backlog.manager.transactions).hasValue(41);
             assertThat(backlog.manager.roundTrips).hasValue(2 * 41 + 40);
-        }
-    }
-
-    @Test
-    void eventsShareFlushes(Stack stack) throws Exception {
-        try (Backlog backlog = new Backlog(stack, Mode.EVENTS)) {
-            backlog.start(false);
-            for (int key = 0; key < 10; key++) {
-                backlog.send("key-" + key, 4, "north", "ann");
-            }
-            backlog.drain();
-
-            assertThat(backlog.transactions("true")).isEqualTo(40);
-            assertThat(backlog.effects("is_unflushed")).isPositive();
-            assertThat(backlog.effects("NOT is_unflushed AND n = (SELECT max(n) FROM effect)"))
-                    .isOne();
         }
     }
 
@@ -86,8 +61,6 @@ class BacklogTest {
             assertThat(backlog.shop.count("SELECT sum(attempts) FROM " + backlog.table))
                     .isOne();
             assertThat(backlog.transactions("count(*) > 1")).isPositive();
-            assertThat(backlog.transactions("count(*) > 1 AND bool_or(is_unflushed)"))
-                    .isZero();
             assertThat(backlog.transactions("count(DISTINCT split_part(origin, '/', 1)) > 1"))
                     .isZero();
             assertThat(backlog.effects("origin <> thread")).isZero();
@@ -98,7 +71,7 @@ class BacklogTest {
     }
 
     @Test
-    void handlerWithCallbacksCommitsDurablyAndRunsAlone(Stack stack) throws Exception {
+    void handlerWithCallbacksRunsAlone(Stack stack) throws Exception {
         try (Backlog backlog = new Backlog(stack, Mode.MANAGED_COMMANDS)) {
             backlog.start(true, backlog.context(true));
             List<UUID> ids = backlog.send("hot", 30, "north", "ann");
@@ -107,32 +80,10 @@ class BacklogTest {
             }
             backlog.drain();
 
-            assertThat(backlog.effects("note = 'callback' AND NOT is_unflushed"))
-                    .isEqualTo(2);
+            assertThat(backlog.effects("note = 'callback'")).isEqualTo(2);
             assertThat(backlog.transactions(
                             "count(*) > 1 AND max(n) > (SELECT min(n) FROM effect WHERE note = 'callback')"))
                     .isZero();
-            assertThat(backlog.effects("is_unflushed")).isPositive();
-        }
-    }
-
-    /** Of one key, the next row must not overtake. Of several keys, a later durable commit must not confirm the lost one. */
-    @ParameterizedTest
-    @CsvSource({"MANAGED_COMMANDS, 1", "MANAGED_EVENTS, 1", "MANAGED_COMMANDS, 30", "MANAGED_EVENTS, 30"})
-    void rowThatIsLostBetweenTwoConnectionsRunsAgainInOrder(Mode mode, int keys, Stack stack) throws Exception {
-        try (Backlog backlog = new Backlog(stack, mode)) {
-            stack.execute("CREATE TABLE lost (id uuid)");
-            backlog.manager.afterCommit = LOSE_FIRST_UNFLUSHED;
-            backlog.usualScript = row -> Sql.isTrue(row.connection(), "SELECT EXISTS (SELECT FROM lost)")
-                    ? registerCallback(row)
-                    : Result.success();
-            backlog.start(false);
-            for (int i = 0; i < 30; i++) {
-                backlog.send("key-" + i % keys, 1, "north", "ann");
-            }
-            backlog.drain();
-
-            assertThat(backlog.shop.count("SELECT count(*) FROM lost")).isOne();
         }
     }
 

@@ -150,9 +150,9 @@ class CommandExecutorTest {
                     .containsEntry("last_error", "Failure: never");
             shop.awaitCount("SELECT count(*) FROM tailrace.internal_command WHERE announced_at IS NOT NULL", 1);
             assertThat(shop.effects(id)).isZero();
-            // A dead head no longer blocks the key.
+            // The dead row stops its key.
             UUID next = shop.sendDue("other", "o-1");
-            assertThat(shop.awaitStatus(next, "DEAD")).containsEntry("reason", "handler-missing");
+            assertThat(shop.repliesTo(next, 1).get(0)).containsEntry("tailrace-kind", "behind");
         }
     }
 

@@ -32,9 +32,6 @@ final class CountingManager implements Transactions {
     /** The transactions that ended outside the interceptors of their tenant and user. */
     final AtomicInteger strayEnds = new AtomicInteger();
 
-    /** SQL that runs after each commit, before the executor goes on. */
-    volatile String afterCommit = "";
-
     /** SQL that commits after each transaction's end, as another session's could, before the executor goes on. */
     volatile String afterClose = "";
 
@@ -69,10 +66,6 @@ final class CountingManager implements Transactions {
                     roundTrips.incrementAndGet();
                 }
                 connection.commit();
-                if (!afterCommit.isEmpty()) {
-                    Sql.run(connection, afterCommit);
-                    connection.commit();
-                }
             }
 
             @Override

@@ -49,7 +49,6 @@ public final class ExecutorTestConfigs {
                 new RouterConfig(
                         new RoutesConfig(RoutesConfig.Default.CONTEXT, List.of()),
                         RetryPolicy.EVENTS,
-                        RouterConfig.Guarantee.EXACTLY_ONCE,
                         Duration.ofMillis(20),
                         1,
                         Path.of("target", "state"),

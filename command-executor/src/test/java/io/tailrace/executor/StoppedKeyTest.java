@@ -107,6 +107,24 @@ class StoppedKeyTest {
         }
     }
 
+    /** As after an upgrade, with a dead letter from a time when the default was {@code continue}. */
+    @Test
+    void earlierDeadLetterStopsNoKeyWhenItIsAnnouncedAgain(Stack stack) throws Exception {
+        try (ExecutorFixture shop = ExecutorFixture.open(stack)) {
+            UUID dead = shop.insert("ledger", "k");
+            stack.execute(
+                    "UPDATE tailrace.internal_command SET status = 'DEAD', turn = 1, place = 7, reason = 'rejected'");
+            shop.executor(HANDLERS);
+
+            shop.sendDue(dead, "ledger", "k", 0);
+
+            assertThat(shop.repliesTo(dead, 1).get(0))
+                    .containsEntry("tailrace-kind", "dead")
+                    .doesNotContainKey("tailrace-halts");
+            shop.awaitStatus(shop.sendDue("ship", "k"), "COMPLETED");
+        }
+    }
+
     /** The table alone stops the key; the router has received no reply. */
     @Test
     @Tag("long")

@@ -162,7 +162,7 @@ class WebhookTest {
             }
 
             assertThat(shop.awaitStatus(id, "DEAD").get("last_error")).contains("HTTP 503", "connection termination");
-            shop.awaitStatus(shop.sendDue(NAME, "k"), "COMPLETED");
+            shop.awaitStatus(shop.sendDue(NAME, "another"), "COMPLETED");
             assertThat(envoy.requests).hasSize(4);
         }
     }
@@ -334,9 +334,9 @@ class WebhookTest {
 
             stack.execute("UPDATE tailrace.internal_command SET claimed_until = now() WHERE id = '" + id + "'");
             shop.executor();
-            shop.awaitStatus(next, "COMPLETED");
-            assertThat(shop.row(id)).containsEntry("status", "DEAD").containsEntry("attempts", "1");
-            assertThat(proxy.requests).hasSize(2);
+            assertThat(shop.awaitStatus(id, "DEAD")).containsEntry("attempts", "1");
+            assertThat(shop.repliesTo(next, 1).get(0)).containsEntry("tailrace-kind", "behind");
+            assertThat(proxy.requests).hasSize(1);
         }
     }
 
@@ -388,7 +388,7 @@ class WebhookTest {
                     .containsEntry("tailrace-kind", "dead")
                     .containsEntry("tailrace-reason", "rejected")
                     .containsEntry("tailrace-error-message", "localhost returned HTTP 400: [redacted]");
-            UUID moved = shop.sendDue(NAME, "k");
+            UUID moved = shop.sendDue(NAME, "another");
             assertThat(shop.repliesTo(moved, 1).get(0))
                     .containsEntry("tailrace-reason", "rejected")
                     .containsEntry("tailrace-error-message", "localhost returned HTTP 303; redirects are not followed");

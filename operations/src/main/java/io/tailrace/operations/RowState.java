@@ -24,6 +24,7 @@ public enum RowState {
     COMPLETED("Completed"),
     DEAD("Dead letter"),
     STOPPED("Dead letter that stops its key"),
+    EXPIRED("Never delivered: its dead letter has expired"),
     CANCELLED("Cancelled");
 
     /** The states of a row whose column {@code status} is {@code PENDING}. */
@@ -44,6 +45,10 @@ public enum RowState {
     /** What to do about the dead letter of any other row that a replay cannot help. */
     public static final String INVALID_REMEDY =
             "The row is invalid, so a replay cannot fix it. Insert a corrected row, then discard the dead letter.";
+
+    /** The same if the dead letter stops its key. */
+    public static final String INVALID_STOP_REMEDY = "Later rows wait behind an invalid row, which a replay cannot fix."
+            + " Discard its dead letter with tailrace dlq discard, and the later rows follow in order.";
 
     private final String description;
 
@@ -72,7 +77,7 @@ public enum RowState {
     public String remedy() {
         return switch (this) {
             case STOPPED ->
-                "Later rows wait behind a dead letter. Fix the cause and replay the dead letter, or skip it.";
+                "Later rows wait behind a dead letter. Fix its cause, then replay it. The later rows follow in order.";
             case DEAD -> "The row will not be retried automatically. Fix the" + " cause, then replay the row.";
             case UNDELIVERABLE ->
                 "The topic is missing, or the router cannot write to it. Create the topic, grant the"
@@ -93,7 +98,7 @@ public enum RowState {
                 "The row became due over a minute ago, and is running now. If the row does not finish,"
                         + " check what its handler is waiting for. If a webhook's job has ended, tailrace end-lease frees the row.";
             case DUE -> "The row has been due for over a minute. Check that all parts are running and keep up.";
-            case SCHEDULED, PASSED, DELIVERED, COMPLETED, CANCELLED -> "";
+            case SCHEDULED, PASSED, DELIVERED, COMPLETED, EXPIRED, CANCELLED -> "";
         };
     }
 }

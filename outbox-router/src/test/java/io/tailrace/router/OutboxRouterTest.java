@@ -59,6 +59,7 @@ class OutboxRouterTest {
         router.start();
         try (router;
                 RouterInputWriter raw = new RouterInputWriter(stack.bootstrapServers(), ns)) {
+            raw.databaseClock = clock;
             awaitReady(router);
             List<CommitHistory.Row> rows = new ArrayList<>(List.of(new CommitHistory.Row("first", null)));
             raw.inTransaction(() -> raw.event("first", "sales.order-placed", null));

@@ -67,7 +67,7 @@ class RouterFaultsTest {
             int overhead = WireSize.of(
                     Bytes.of(small.key()), Bytes.of(small.value()), KafkaHeaders.fromKafka(small.headers()));
             raw.inTransaction(() -> {
-                raw.event("refused", "billing.invoice-sent", "k0", incompressible(limit - overhead - 10));
+                raw.event("refused", "billing.invoice-sent", "x0", incompressible(limit - overhead - 10));
                 for (int i = 0; i < 20; i++) {
                     raw.event("after" + i, "sales.order-placed", "k" + i);
                 }
@@ -192,13 +192,7 @@ class RouterFaultsTest {
 
     private static RouterConfig routerConfig(RouterConfig router, Path directory, String instance) {
         return new RouterConfig(
-                router.routes(),
-                router.retry(),
-                router.guarantee(),
-                router.commitInterval(),
-                router.threads(),
-                directory,
-                instance);
+                router.routes(), router.retry(), router.commitInterval(), router.threads(), directory, instance);
     }
 
     private static void awaitReady(OutboxRouter router) {

@@ -10,6 +10,7 @@ import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Reason;
 import io.tailrace.contract.record.RecordKind;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.HashMap;
 import java.util.Map;
 import org.apache.kafka.clients.producer.KafkaProducer;
@@ -22,6 +23,9 @@ final class RouterInputWriter implements AutoCloseable {
 
     private final KafkaProducer<byte[], byte[]> producer;
     private final Topics topics;
+
+    /** Gives the commit times. */
+    InstantSource databaseClock = InstantSource.system();
 
     RouterInputWriter(String bootstrapServers, String namespace) {
         this(bootstrapServers, namespace, Map.of(ProducerConfig.TRANSACTIONAL_ID_CONFIG, namespace + ".engine"));
@@ -105,13 +109,13 @@ final class RouterInputWriter implements AutoCloseable {
         send(topics.rawCommands(), headers, key, id);
     }
 
-    private static Headers.Builder headers(String id, String name, @Nullable String key, RecordKind kind) {
+    private Headers.Builder headers(String id, String name, @Nullable String key, RecordKind kind) {
         return Headers.builder()
                 .put(HeaderName.CE_SPECVERSION, "1.0")
                 .put(HeaderName.CE_ID, id)
                 .put(HeaderName.CE_TYPE, name)
                 .put(HeaderName.CE_SOURCE, "shop/shop")
-                .put(HeaderName.CE_TIME, Instant.now().toString())
+                .put(HeaderName.CE_TIME, databaseClock.instant().toString())
                 .putIfPresent(HeaderName.CE_PARTITIONKEY, key)
                 .put(HeaderName.KIND, kind.text())
                 .put(HeaderName.SEQ, "1")

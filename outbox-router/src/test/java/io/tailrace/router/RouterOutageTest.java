@@ -175,7 +175,7 @@ class RouterOutageTest {
     private void writePoison() {
         try (RouterInputWriter raw = new RouterInputWriter(stack.bootstrapServers(), ns)) {
             raw.inTransaction(() -> {
-                raw.event("poison", "not a name", "to.good1");
+                raw.event("poison", "not a name", "poisoned");
                 raw.event("behind", "to.good", "to.good1");
                 expected(ns + ".to.good").add(new CommitHistory.Row("behind", "to.good1"));
             });

@@ -87,8 +87,7 @@ class StandbyPauseTest {
         TailraceConfig config =
                 TestRouters.config(stack.namespace(), stack.bootstrapServers(), directory, TestRouters.RETRY, true);
         RouterConfig shared = config.router();
-        RouterConfig own = new RouterConfig(
-                shared.routes(), shared.retry(), shared.guarantee(), shared.commitInterval(), 1, directory, id);
+        RouterConfig own = new RouterConfig(shared.routes(), shared.retry(), shared.commitInterval(), 1, directory, id);
         OutboxRouter router = new OutboxRouter(config.with(own), new SimpleMeterRegistry(), Clock.systemUTC());
         router.start();
         return router;

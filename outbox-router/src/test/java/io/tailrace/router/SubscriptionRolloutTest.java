@@ -75,7 +75,6 @@ class SubscriptionRolloutTest {
         RouterConfig instanceConfig = new RouterConfig(
                 router.routes(),
                 router.retry(),
-                router.guarantee(),
                 router.commitInterval(),
                 router.threads(),
                 state.resolve(instance),

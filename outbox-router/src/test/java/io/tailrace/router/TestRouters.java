@@ -4,6 +4,7 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tailrace.contract.config.RoutesConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.retry.RetryPolicy;
+import io.tailrace.contract.route.OnDeadLetter;
 import io.tailrace.router.topology.RouterTestConfigs;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -40,8 +41,12 @@ final class TestRouters {
             String namespace, String bootstrapServers, Path state, RetryPolicy retry, boolean autoCreate) {
         RoutesConfig routes = new RoutesConfig(
                 RoutesConfig.Default.NONE,
+                true,
+                // The keys of sales go on past an event without a route, so that the tests see how long they were
+                // blocked.
+                OnDeadLetter.CONTINUE,
                 List.of(
-                        new RoutesConfig.Rule("sales.*", namespace + ".events.{context}"),
+                        new RoutesConfig.Rule("sales.*", namespace + ".events.{context}").with(OnDeadLetter.CONTINUE),
                         new RoutesConfig.Rule("billing.*", namespace + ".events.{context}"),
                         new RoutesConfig.Rule("names.*", namespace + ".{name}")));
         return RouterTestConfigs.of(namespace, bootstrapServers, PARTITIONS, routes, retry, state, autoCreate);

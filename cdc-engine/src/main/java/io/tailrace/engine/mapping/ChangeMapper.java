@@ -1,5 +1,8 @@
 package io.tailrace.engine.mapping;
 
+import io.tailrace.broker.topic.KeyPartitions;
+import io.tailrace.contract.header.Headers;
+import io.tailrace.contract.header.Mark;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.OutboxMode;
 import io.tailrace.contract.record.RecordKind;
@@ -12,11 +15,13 @@ import io.tailrace.engine.source.MovedTables;
 import io.tailrace.engine.source.SourceDatabase;
 import java.nio.charset.StandardCharsets;
 import java.util.IdentityHashMap;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 
 /**
  * Classifies decoded WAL changes and maps rows and messages to raw Kafka records. Only moved rows are parsed. Not
@@ -42,6 +47,8 @@ public final class ChangeMapper {
     private final Pattern heartbeat;
     /** The mapper for each column list; empty for a table that is not captured. */
     private final IdentityHashMap<ColumnLayout, Optional<TableRowMapper>> rowMappers = new IdentityHashMap<>();
+
+    private List<Bytes> markKeys = List.of();
 
     // Commit time and transaction id are formatted once per transaction.
     private final InstantFormatter instantFormatter = new InstantFormatter();
@@ -77,6 +84,20 @@ public final class ChangeMapper {
             return new MappedChange(change.location(), ChangeType.COMMIT, Optional.empty());
         }
         return change.columns() == null ? mapMessage(change) : mapRow(change, change.columns());
+    }
+
+    /** Returns a mark for each partition, which says that all transactions before the given one have been read. */
+    public List<CapturedRecord> marks(WalLocation readUpTo, int partitions) {
+        Headers headers = Mark.headers(
+                settings.ceSource(), settings.epoch(), ceTime(readUpTo).utf8());
+        if (markKeys.size() != partitions) {
+            markKeys = IntStream.range(0, partitions)
+                    .mapToObj(partition -> Bytes.of(KeyPartitions.keyFor("mark-", partition, partitions)))
+                    .toList();
+        }
+        return markKeys.stream()
+                .map(key -> new CapturedRecord(settings.rawCommands(), key, null, headers))
+                .toList();
     }
 
     private MappedChange mapRow(WalChange change, ColumnLayout columns) {

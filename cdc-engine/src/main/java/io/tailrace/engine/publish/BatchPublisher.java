@@ -6,6 +6,7 @@ import io.tailrace.broker.client.Throttling.Traffic;
 import io.tailrace.broker.client.WriteBudget;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.header.HeaderName;
+import io.tailrace.contract.header.Headers;
 import io.tailrace.engine.debezium.WalChange;
 import io.tailrace.engine.debezium.WalLocation;
 import io.tailrace.engine.debezium.WalStream;
@@ -24,6 +25,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
@@ -67,6 +69,7 @@ public final class BatchPublisher implements WalStream.ChangeSink {
     private final ResumeCursor cursor;
     private final RawProducer producer;
     private final OverdueCommandSorter commandSorter;
+    private final DueTimes dueTimes;
     private final CaptureProgress progress;
     private final Consumer<BatchStats> onCommit;
     private final BatchListener listener;
@@ -104,6 +107,7 @@ public final class BatchPublisher implements WalStream.ChangeSink {
         this.cursor = Objects.requireNonNull(cursor);
         this.producer = Objects.requireNonNull(producer);
         this.commandSorter = new OverdueCommandSorter(producer::send);
+        this.dueTimes = progress.dueTimes();
         this.progress = progress;
         this.onCommit = onCommit;
         this.committed = cursor.position();
@@ -274,6 +278,12 @@ public final class BatchPublisher implements WalStream.ChangeSink {
             listener.onStep(PublishStep.BEFORE_SEND, 1);
         }
         commandSorter.add(mapped, record);
+        Headers headers = record.headers();
+        long committedMillis = mapped.location().commitMicros() / 1_000;
+        long dueAt = headers.longValue(HeaderName.NOT_BEFORE).orElse(0);
+        if (dueAt > committedMillis + 1 && headers.has(HeaderName.CE_PARTITIONKEY) && !headers.has(HeaderName.PLACE)) {
+            dueTimes.add(dueAt, Math.max(committedMillis, progress.databaseNowMicros() / 1_000));
+        }
     }
 
     private void commitWithPosition(int rows, WalPosition position) {
@@ -291,23 +301,27 @@ public final class BatchPublisher implements WalStream.ChangeSink {
         listener.onStep(PublishStep.AFTER_COMMIT, rows);
         // Only after the commit: Debezium may confirm this position to the slot immediately.
         committed = position;
+        dueTimes.onCommit(position);
         listener.onStep(PublishStep.BEFORE_FLUSH, rows);
     }
 
     private void commit() {
         commandSorter.flush();
         PendingBatch finished = pending;
+        OptionalLong marked = OptionalLong.empty();
         if (!finished.commits.isEmpty()) {
-            cursor.recordCommitTime(
-                    finished.commits.get(finished.commits.size() - 1).commitMicros() / 1_000);
+            WalLocation last = finished.commits.get(finished.commits.size() - 1);
+            cursor.recordCommitTime(last.commitMicros() / 1_000);
+            marked = sendMarks(last);
         }
         if (finished.lastCommitMicros != 0) {
             cursor.recordLastCommit(finished.lastCommitMicros);
         }
         WalPosition position = cursor.position();
-        if (finished.rows > 0 || !position.equals(committed)) {
+        if (finished.rows > 0 || marked.isPresent() || !position.equals(committed)) {
             commitWithPosition(finished.rows, position);
         }
+        marked.ifPresent(dueTimes::onMarked);
         pending = new PendingBatch(cursor.isResuming());
         if (finished.resuming && !cursor.isResuming()) {
             LOG.info(
@@ -328,6 +342,16 @@ public final class BatchPublisher implements WalStream.ChangeSink {
                 finished.commits);
         progress.onCommit(result, position.commitLsn(), finished.heartbeatMicros);
         onCommit.accept(result);
+    }
+
+    /** Sends marks if a scheduled command has fallen due, and returns their time. */
+    private OptionalLong sendMarks(WalLocation readUpTo) {
+        long millis = readUpTo.commitMicros() / 1_000;
+        if (!dueTimes.needsMark(millis)) {
+            return OptionalLong.empty();
+        }
+        mapper.marks(readUpTo, producer.partitions()).forEach(producer::send);
+        return OptionalLong.of(millis);
     }
 
     /** Statistics of the changes processed since the last Kafka commit. */

@@ -18,6 +18,7 @@ public final class CaptureProgress {
     private final Clock clock;
     private final Supplier<Optional<SlotStats>> slotStats;
     private final Throttling throttling = new Throttling("engine", System::nanoTime);
+    private final DueTimes dueTimes = new DueTimes();
     private Optional<Long> positionLsn = Optional.empty();
     private long progressNanos = System.nanoTime();
     private boolean received;
@@ -88,6 +89,11 @@ public final class CaptureProgress {
     /** How Kafka has delayed the engine, also in earlier runs. */
     public Throttling throttling() {
         return throttling;
+    }
+
+    /** They outlast a run, so that a restart of the stream need not scan the table again. */
+    public DueTimes dueTimes() {
+        return dueTimes;
     }
 
     public Optional<SlotStats> slotStats() {

@@ -127,6 +127,10 @@ public final class RawProducer implements AutoCloseable {
         return Utils.toPositive(Utils.murmur2(key)) % positions.partitions();
     }
 
+    int partitions() {
+        return positions.partitions();
+    }
+
     /** Sends a position, starting a transaction if needed. */
     void send(WalPosition position) {
         sink.send(positions.toRecord(position, externalId));

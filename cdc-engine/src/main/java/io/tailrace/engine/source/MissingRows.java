@@ -44,7 +44,7 @@ public record MissingRows(Connection connection, TableNames tables) {
                        CASE WHEN c.place IS NOT NULL AND c.attempts = 0 AND c.last_error IS NOT NULL AND c.announced_at IS NULL
                             THEN '%s' ELSE '%s' END,
                        'id', c.id, 'name', c.command_name, 'key', c.ordering_key, 'turn', c.turn, 'place', c.place, 'runAt', c.due)::text AS content,
-                   c.row_xid, extract(epoch FROM clock_timestamp()) AS written
+                   c.row_xid, CASE WHEN isfinite(c.created_at) THEN extract(epoch FROM c.created_at) ELSE 0 END AS written
               FROM pending c LEFT JOIN told USING (id)
              WHERE c.place IS NOT NULL OR told.not_before <> c.due
              ORDER BY c.place, greatest(c.run_at, c.created_at), c.id""";
@@ -75,7 +75,8 @@ public record MissingRows(Connection connection, TableNames tables) {
     /**
      * Derives from the rows the control messages that may have been lost, each as one JSON string. A pending command
      * gets one if it has reached an executor, or if its last record has a different due time. A router that already
-     * knows the revision ignores the message.
+     * knows the revision ignores the message. A message has the time of its row's insert, because the present would tell
+     * the router that the commands which the new slot still holds have been read.
      */
     public long readControlMessages(RowSink sink) throws SQLException {
         return read(

@@ -90,7 +90,7 @@ public final class SourceConnections {
         return new SQLException("no database connection is opened because the engine is closing", CONNECTION_FAILED);
     }
 
-    private static void abort(Connection connection) {
+    static void abort(Connection connection) {
         try {
             connection.abort(Runnable::run);
         } catch (SQLException e) {

@@ -281,6 +281,10 @@ public final class SourceDatabase {
         }
     }
 
+    public ScheduledCommands scheduledCommands() {
+        return new ScheduledCommands(connections, applicationName, preflight.tables(), heartbeatQuery());
+    }
+
     record ServerIdentity(String systemId, int timeline) {}
 
     static ServerIdentity identify(Connection replication) throws SQLException {

@@ -42,14 +42,14 @@ record DeliveryComparison(
 
     /**
      * Finds records whose sequence number does not increase within their topic and key, or whose key changed partition.
-     * Replayed rows that are marked as late are exempt.
+     * Also finds a replayed record that the router has marked as late.
      */
     static List<String> eventsOutOfOrder(List<ObservedRecord> routed) {
         List<String> violations = new ArrayList<>();
         Map<String, ObservedRecord> last = new HashMap<>();
         for (ObservedRecord record : routed) {
             if (record.isLate()) {
-                continue;
+                violations.add("%s %s: %d is late".formatted(record.topic(), record.key(), record.sequence()));
             }
             ObservedRecord previous = last.put(record.topic() + " " + record.key(), record);
             if (previous != null
@@ -64,6 +64,19 @@ record DeliveryComparison(
                                 previous.sequence(),
                                 previous.partition(),
                                 previous.offset()));
+            }
+        }
+        return violations;
+    }
+
+    /** Finds effects of the named command that came after any effect of their customer's later orders. */
+    static List<String> overtaken(List<Effect> effects, String name) {
+        List<String> violations = new ArrayList<>();
+        Map<String, Integer> highest = new HashMap<>();
+        for (Effect effect : effects) {
+            int newest = highest.merge(effect.customer(), effect.sequence(), Math::max);
+            if (effect.name().equals(name) && newest > effect.sequence()) {
+                violations.add("%s %s: %d after %d".formatted(name, effect.customer(), effect.sequence(), newest));
             }
         }
         return violations;

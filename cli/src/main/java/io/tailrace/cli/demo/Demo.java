@@ -42,7 +42,7 @@ import java.util.stream.Stream;
 
 /**
  * Runs the end-to-end demo on embedded servers. A sample shop writes orders, failed commands are retried, and two
- * poison rows are dead-lettered and replayed after a repair. Delivered rows are then compared with committed rows,
+ * poison rows stop their keys until they are replayed after a repair. Delivered rows are then compared with committed rows,
  * and verified.
  * Single use.
  */
@@ -147,25 +147,23 @@ final class Demo {
                     transactions.committed(), transactions.rolledBack());
             awaitReports(stack, database);
 
-            await("all rows except the two poison rows to arrive", stack, () -> {
-                DeliverySnapshot snapshot = snapshot(database, observer);
-                return snapshot.records().size() >= snapshot.events().size() - 1
-                        && snapshot.effects().size() >= snapshot.commands().size() - 1;
-            });
             await(
                     "the two poison rows to become dead letters",
                     stack,
                     () -> allDeadLetters(deadLetters).size() == 2);
-            allDeadLetters(deadLetters)
-                    .forEach(deadLetter -> reportProgress(
-                            "%s has become a dead letter (%s): %s",
-                            deadLetter.name(), deadLetter.reason(), deadLetter.errorMessage()));
+            List<DeadLetter> dead = allDeadLetters(deadLetters);
+            dead.forEach(deadLetter -> reportProgress(
+                    "%s has become a dead letter (%s), and stops the key %s: %s",
+                    deadLetter.name(), deadLetter.reason(), keyOf(deadLetter), deadLetter.errorMessage()));
+            long waited =
+                    awaitOtherKeys(stack, database, observer, keyOf(dead.get(0)), keyOf(dead.get(1))) - dead.size();
+            reportProgress("%d later rows of these keys wait, and all other rows have arrived.", waited);
 
             reportProgress("An operator adds a route for %s and switches the carrier on.", DemoScenario.POINTS_GRANTED);
             stack.parts().reload(stack.repairedConfig().router());
             database.setSwitch(DemoScenario.CARRIER, true);
             long replayed = replay(deadLetters);
-            reportProgress("The operator replays the %d dead letters.", replayed);
+            reportProgress("The operator replays the %d dead letters, and the waiting rows follow.", replayed);
             await("the replayed rows to arrive", stack, () -> {
                 DeliverySnapshot snapshot = snapshot(database, observer);
                 return snapshot.records().size() >= snapshot.events().size()
@@ -175,7 +173,7 @@ final class Demo {
             });
             reportProgress("The demo compares what was committed with what has arrived.");
             ObservedResults results =
-                    count(stack, database, allDeadLetters(deadLetters).size());
+                    count(stack, database, waited, allDeadLetters(deadLetters).size());
             reportProgress("It checks each row again, as tailrace verify does.");
             VerifyReport verified = new Verifier(stack.config(), clock, line -> {})
                     .run(VerifyRequest.since(
@@ -183,6 +181,33 @@ final class Demo {
                             stack.repairedConfig().router().routes()));
             return DemoSummary.of(transactions, results, replayed, verified, elapsedMs() / 1000.0);
         }
+    }
+
+    /** Waits until only rows of the two stopped keys are outstanding, and returns their number. */
+    private long awaitOtherKeys(
+            DemoStack stack, ShopDatabase database, DemoTopicObserver observer, String eventKey, String commandKey)
+            throws SQLException, InterruptedException, DemoAbortedException {
+        // The commands come first, because they publish events.
+        await(
+                "the commands of all other keys to run",
+                stack,
+                () -> database.countPendingCommandsExcept(commandKey) == 0);
+        await(
+                "the events of all other keys to arrive",
+                stack,
+                () -> observer.readToEnd().stream()
+                                .filter(record -> !eventKey.equals(record.key()))
+                                .count()
+                        >= database.countEventsExcept(eventKey));
+        DeliverySnapshot now = snapshot(database, observer);
+        return (long) now.events().size()
+                - now.records().size()
+                + now.commands().size()
+                - now.effects().size();
+    }
+
+    private static String keyOf(DeadLetter deadLetter) {
+        return deadLetter.orderingKey().orElseThrow();
     }
 
     /** Pauses the schedule after its first runs, because rows can be counted only when no more are added. */
@@ -220,7 +245,8 @@ final class Demo {
     }
 
     /** Reads the topics from the beginning with a new consumer and compares them with the tables. */
-    private static ObservedResults count(DemoStack stack, ShopDatabase database, int stillDead) throws SQLException {
+    private static ObservedResults count(DemoStack stack, ShopDatabase database, long waited, int stillDead)
+            throws SQLException {
         String servers = stack.config().kafka().bootstrapServers();
         Topics topics = stack.config().topicNames();
         List<ObservedRecord> routed = DemoTopicObserver.readAll(servers, destinationFilter(stack));
@@ -233,6 +259,7 @@ final class Demo {
         List<Effect> effects = database.effects();
         List<String> outOfOrder = new ArrayList<>(DeliveryComparison.eventsOutOfOrder(routed));
         outOfOrder.addAll(DeliveryComparison.effectsOutOfOrder(effects, DemoScenario.CHARGE_CARD));
+        outOfOrder.addAll(DeliveryComparison.overtaken(effects, DemoScenario.BOOK_CARRIER));
         return new ObservedResults(
                 database.countOrders(),
                 routed.stream().map(ObservedRecord::key).distinct().count(),
@@ -250,6 +277,7 @@ final class Demo {
                 countDistinctIds(retriesAndDeadLetters, Demo::isRetry),
                 countDistinctIds(
                         retriesAndDeadLetters, record -> record.topic().endsWith(".dlq") && !record.tombstone()),
+                waited,
                 stillDead);
     }
 

@@ -53,6 +53,7 @@ record DemoSummary(Map<String, Number> counts, String story, List<String> violat
         counts.put("mostNewslettersInASecond", results.mostNewsletters());
         counts.put("retried", results.retried());
         counts.put("deadLettered", results.deadLettered());
+        counts.put("waitedBehindDeadLetters", results.waited());
         counts.put("replayed", replayed);
         counts.put("verifyDelivered", verified.count(Verdict.DELIVERED));
         counts.put("verifyMissing", verified.count(Verdict.MISSING));
@@ -79,6 +80,7 @@ record DemoSummary(Map<String, Number> counts, String story, List<String> violat
             List<String> outOfOrder,
             long retried,
             long deadLettered,
+            long waited,
             long stillDead) {
 
         private static final long POISON_ROWS = 2;
@@ -91,7 +93,8 @@ record DemoSummary(Map<String, Number> counts, String story, List<String> violat
                     %s
                     %s
                     %,d commands failed at first and were retried.
-                    %d rows became dead letters, and %d were replayed after the repair.
+                    %d rows became dead letters, and %d later rows of their keys waited.
+                    After the repair, %d rows were replayed, and the waiting rows followed.
                     The sales report ran %d times on its schedule.
                     At most %d newsletters went out in one second, where the limit allows %d.
                     """,
@@ -102,6 +105,7 @@ record DemoSummary(Map<String, Number> counts, String story, List<String> violat
                     outcome(commands, "commands", "took effect"),
                     retried,
                     deadLettered,
+                    waited,
                     replayed,
                     occurrences.total(),
                     mostNewsletters,
@@ -139,6 +143,9 @@ record DemoSummary(Map<String, Number> counts, String story, List<String> violat
             expectCount(violations, "rows dead-lettered", POISON_ROWS, deadLettered);
             expectCount(violations, "rows replayed", POISON_ROWS, replayed);
             expectCount(violations, "rows still dead", 0, stillDead);
+            if (waited <= 0) {
+                violations.add("rows that waited behind a dead letter: none seen");
+            }
             if (mostNewsletters > DemoLimit.PER_SECOND) {
                 violations.add("newsletters in one second: at most %d allowed, %d seen"
                         .formatted(DemoLimit.PER_SECOND, mostNewsletters));

@@ -58,6 +58,16 @@ record ShopDatabase(SqlRunner runner) {
         return runner.number("SELECT count(*) FROM tailrace.internal_command WHERE status = 'PENDING'");
     }
 
+    long countPendingCommandsExcept(String key) throws SQLException {
+        return runner.number(
+                "SELECT count(*) FROM tailrace.internal_command WHERE status = 'PENDING' AND ordering_key IS DISTINCT FROM '%s'"
+                        .formatted(key));
+    }
+
+    long countEventsExcept(String key) throws SQLException {
+        return runner.number("SELECT count(*) FROM tailrace.outbox WHERE ordering_key <> '%s'".formatted(key));
+    }
+
     /** Returns the effects in insertion order. */
     List<Effect> effects() throws SQLException {
         return runner.list(

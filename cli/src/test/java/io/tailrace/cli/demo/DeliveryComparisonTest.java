@@ -51,6 +51,16 @@ class DeliveryComparisonTest {
                 .isEmpty();
     }
 
+    @Test
+    void detectsAnOvertakenEffect() {
+        Effect booking = new Effect(B, "book", "k", 2);
+        assertThat(DeliveryComparison.overtaken(
+                        List.of(effect("k", 2), effect("l", 3), booking, effect("k", 3)), "book"))
+                .isEmpty();
+        assertThat(DeliveryComparison.overtaken(List.of(effect("k", 3), booking), "book"))
+                .hasSize(1);
+    }
+
     private static String text(UUID id) {
         return id.toString();
     }

@@ -214,14 +214,14 @@ class SeveralSourcesTest {
         assertThat(unknown.err()).contains("there is no source 'x' (%s, %s)".formatted(one, other));
         CliResult withSource = CliRunner.tailrace("commands", "count", "--source", other, "-c", file.toString());
         // The counts differ between the sources, so they identify the selected one.
-        assertThat(withSource.out()).containsPattern("completed +4").containsPattern("dead +1");
+        assertThat(withSource.out()).containsPattern("completed +4").containsPattern("stopped +1");
         CliResult status = CliRunner.tailrace("status", "-c", file.toString());
         assertThat(status.exitCode()).as(status.err()).isZero();
         assertThat(status.out())
                 .containsPattern(one + " slot +\\S+, active")
                 .containsPattern(other + " slot +\\S+, active")
                 .contains("Executor of " + one, "Executor of " + other)
-                .containsPattern(other + " commands +0 pending, 4 completed, 1 dead");
+                .containsPattern(other + " commands +0 pending, 4 completed, 0 dead, 1 stopped");
     }
 
     private static void assertOtherSourceIsIgnored(Path file, String letter, String source) {

@@ -2,8 +2,6 @@ package io.tailrace.executor.claim;
 
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Place;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
@@ -17,7 +15,6 @@ import org.jspecify.annotations.Nullable;
  * @param blockerId the earlier waiting row of the same key, if any
  * @param detail for {@link Verdict#GONE}, the status of the transaction that wrote the row
  * @param xid the id of the transaction that holds the claim; 0 without a row
- * @param unflushed the rows that the session has completed just before, without waiting for the WAL flush
  */
 public record Claim(
         ClaimRequest request,
@@ -26,19 +23,7 @@ public record Claim(
         long waitMillis,
         @Nullable UUID blockerId,
         String detail,
-        long xid,
-        List<UUID> unflushed) {
-
-    public Claim(
-            ClaimRequest request,
-            Verdict verdict,
-            @Nullable ClaimedRow row,
-            long waitMillis,
-            @Nullable UUID blockerId,
-            String detail,
-            long xid) {
-        this(request, verdict, row, waitMillis, blockerId, detail, xid, List.of());
-    }
+        long xid) {
 
     /** Whether the row may run, or why not. The SQL claim functions return these names. */
     public enum Verdict {
@@ -64,7 +49,7 @@ public record Claim(
         RUN
     }
 
-    /** Returns a copy with the payload and headers that were loaded from the raw topic. */
+    /** Returns a copy with the payload and headers that its record omits. */
     public Claim withPayload(@Nullable Bytes payload, @Nullable String headersJson) {
         ClaimedRow current = requireRow();
         ClaimedRow loaded = new ClaimedRow(
@@ -80,22 +65,15 @@ public record Claim(
     }
 
     public Claim withRow(ClaimedRow changed) {
-        return new Claim(request, verdict, changed, waitMillis, blockerId, detail, xid, unflushed);
+        return new Claim(request, verdict, changed, waitMillis, blockerId, detail, xid);
     }
 
     public Claim withRequest(ClaimRequest changed) {
-        return new Claim(changed, verdict, row, waitMillis, blockerId, detail, xid, unflushed);
+        return new Claim(changed, verdict, row, waitMillis, blockerId, detail, xid);
     }
 
     static Claim run(ClaimRequest request, ClaimedRow row, long xid) {
         return new Claim(request, Verdict.RUN, row, 0, null, "", xid);
-    }
-
-    /** Returns a copy that follows the unflushed completion of another claim. */
-    Claim after(Claim done) {
-        List<UUID> ids = new ArrayList<>(done.unflushed);
-        ids.add(done.id());
-        return new Claim(request, verdict, row, waitMillis, blockerId, detail, xid, ids);
     }
 
     public UUID id() {

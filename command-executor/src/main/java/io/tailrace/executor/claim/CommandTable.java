@@ -16,11 +16,6 @@ import java.util.UUID;
 /** Locks commands in the {@code internal_command} table and writes their outcomes. Thread-safe. */
 public final class CommandTable extends RowTable {
 
-    /** The lateral join forces a lookup by id. */
-    private static final String LOCK_COMPLETED = """
-            SELECT count(*) = ? FROM unnest(?::uuid[]) AS wanted (id), LATERAL (
-                SELECT FROM %s c WHERE c.id = wanted.id AND c.status = 'COMPLETED' FOR UPDATE SKIP LOCKED) r""";
-
     /** As {@code complete_command}. It finds the row by id, because a handler that updates the row changes its ctid. */
     private static final String COMPLETE = """
             WITH done AS (
@@ -51,7 +46,6 @@ public final class CommandTable extends RowTable {
     private final Completion byFunction;
     private final String claimSql;
     private final String claimRejectedSql;
-    private final String lockCompleted;
 
     /** False until the schema is known to store cancellations, which that of an earlier release does not. */
     private volatile boolean hasCancelRequests;
@@ -61,11 +55,10 @@ public final class CommandTable extends RowTable {
         super(names, Topics.COMMANDS, names.internalCommand(), DatabaseRequirements.COMMANDS, "t.id = q.id", limit);
         this.quick = new QuickCommandClaim(names, limitMillis);
         this.shared = new SharedCommands(names, limitMillis);
-        this.inPlainSql = Completion.ofCommand(COMPLETE.formatted(table), "EXISTS (SELECT FROM done)");
-        this.byFunction = Completion.ofCommand("", names.qualified("complete_command") + "(?,?,?)");
+        this.inPlainSql = Completion.of(COMPLETE.formatted(table), "EXISTS (SELECT FROM done)");
+        this.byFunction = Completion.of("", names.qualified("complete_command") + "(?,?,?)");
         this.claimSql = select("claim_command", 8);
         this.claimRejectedSql = select(OF_REJECTED_ROW, "claim_command", 8);
-        this.lockCompleted = LOCK_COMPLETED.formatted(table);
     }
 
     /** Each takes the lock of its key. */
@@ -98,11 +91,6 @@ public final class CommandTable extends RowTable {
                 result.getString("detail"),
                 row -> RowColumns.readContent(
                         row, RowColumns.readProgress(row, Sql.nullableLong(row, "row_max_attempts"))));
-    }
-
-    @Override
-    RoundTrip addLockOfCompleted(RoundTrip trip, Connection connection, List<UUID> ids) throws SQLException {
-        return trip.add(lockCompleted, ids.size(), connection.createArrayOf("uuid", ids.toArray()));
     }
 
     @Override

@@ -17,10 +17,6 @@ import java.util.UUID;
  *
  * <p>A claim takes the same advisory lock as {@code Inbox.once}. A replay revives a dead row in the claim's
  * transaction, at the dead letter's revision, so two replays run it only once.
- *
- * <p>Callers of {@code Inbox.once} and older executors take a completed row for final. A completion that does not wait for the WAL
- * flush therefore has a {@code claim_token}, which makes them wait for it. The durable commit that covers the completion removes
- * the token. If the executor dies before that, the next owner's claim removes it.
  */
 public final class InboxTable extends RowTable {
 
@@ -28,43 +24,22 @@ public final class InboxTable extends RowTable {
     private static final String COMPLETE = """
             WITH done AS (
                 INSERT INTO %s AS d (subscription, event_id, turn, event_name, source, ordering_key, raw_partition, raw_offset, status,
-                        completed_at, claim_token)
+                        completed_at)
                 SELECT e.subscription, e.id, e.turn, e.name, e.source, e.ordering_key, e.raw_partition, e.raw_offset, 'COMPLETED',
-                       pg_catalog.clock_timestamp(), %s
+                       pg_catalog.clock_timestamp()
                   FROM (SELECT ?::text, ?::uuid, ?::integer, ?::bigint, ?::text, ?::text, ?::text, ?::integer, ?::bigint)
                            AS e (subscription, id, turn, xid, name, source, ordering_key, raw_partition, raw_offset)
                  WHERE pg_catalog.pg_current_xact_id_if_assigned()::text::bigint = e.xid
                     ON CONFLICT (subscription, event_id) DO UPDATE
-                   SET status = 'COMPLETED', completed_at = excluded.completed_at, not_before = NULL, hold = NULL,
-                       claim_token = excluded.claim_token
+                   SET status = 'COMPLETED', completed_at = excluded.completed_at, not_before = NULL, hold = NULL, claim_token = NULL
                  WHERE d.turn <= excluded.turn AND d.status IN ('PENDING', 'COMPLETED')
                 RETURNING 1)""";
-
-    /** Removes the tokens too. The lateral join forces a lookup by id. */
-    private static final String LOCK_COMPLETED = """
-            WITH locked AS (
-                SELECT r.* FROM unnest(?::uuid[]) AS wanted (id), LATERAL (
-                    SELECT t.ctid AS version, t.claim_token FROM %1$s t
-                     WHERE t.subscription = ? AND t.event_id = wanted.id AND t.status = 'COMPLETED' FOR UPDATE SKIP LOCKED) r),
-            confirmed AS (
-                UPDATE %1$s d SET claim_token = NULL
-                 WHERE d.ctid = ANY (ARRAY(SELECT l.version FROM locked l WHERE l.claim_token IS NOT NULL)))
-            SELECT count(*) = ?, %2$s FROM locked""";
 
     /** A row of {@code once} has no name, and an erased row is cancelled and has lost its key. */
     private static final String DIFFERENT_EVENT = """
             SELECT event_name FROM %s
              WHERE subscription = ? AND event_id = ? AND event_name IS NOT NULL AND status <> 'CANCELLED'
                AND (event_name <> ? OR ordering_key IS DISTINCT FROM ?)""";
-
-    private static final String ASK_FOR_TOKEN =
-            "SELECT pg_catalog.set_config('tailrace.skips_flush', (%s)::text, true);";
-
-    /** The functions of a schema that has not been migrated yet would ignore the token. */
-    private static final String MAY_SKIP_FLUSH =
-            Completion.MAY_SKIP_LOCAL_FLUSH + " AND pg_catalog.to_regproc(E'%s') IS NOT NULL";
-
-    private static final String PLAN_BY_KEY = "SELECT " + Plans.BY_KEY;
 
     /** Tells {@code claim_delivery} that it need not wait for a flush. */
     private static final String COMMITS_SETTLED = "SET LOCAL tailrace.commits_settled = on";
@@ -87,7 +62,6 @@ public final class InboxTable extends RowTable {
     private final Completion inPlainSql;
     private final Completion byFunction;
     private final String claimSql;
-    private final String lockCompleted;
     private volatile boolean hasMarks = true;
 
     /** @param limit the server ends a claim's transaction after this time */
@@ -113,19 +87,9 @@ public final class InboxTable extends RowTable {
         this.lacksMarks = "pg_catalog.to_regclass(E'%s') IS NULL".formatted(escaped(marks));
         this.withMarks = plainClaims(IS_UNMARKED.formatted(marks));
         this.withoutMarks = plainClaims(lacksMarks);
-        String maySkipFlush = MAY_SKIP_FLUSH.formatted(escaped(names.qualified("await_flush")));
-        this.inPlainSql = Completion.ofEvent(
-                COMPLETE.formatted(table, "NULL"),
-                COMPLETE.formatted(table, "CASE WHEN " + maySkipFlush + " THEN e.id END"),
-                maySkipFlush,
-                "EXISTS (SELECT FROM done)");
-        this.byFunction = Completion.ofEvent(
-                "",
-                ASK_FOR_TOKEN.formatted(maySkipFlush),
-                maySkipFlush,
-                names.qualified("complete_claimed_delivery") + "(?,?,?,?,?,?,?,?,?)");
+        this.inPlainSql = Completion.of(COMPLETE.formatted(table), "EXISTS (SELECT FROM done)");
+        this.byFunction = Completion.of("", names.qualified("complete_claimed_delivery") + "(?,?,?,?,?,?,?,?,?)");
         this.claimSql = "SELECT c.*, %s AS lacks_marks FROM (%s) c".formatted(lacksMarks, select("claim_delivery", 10));
-        this.lockCompleted = LOCK_COMPLETED.formatted(table, Plans.AS_USUAL);
     }
 
     private PlainClaims plainClaims(String isUnmarked) {
@@ -196,20 +160,6 @@ public final class InboxTable extends RowTable {
                     return RowColumns.readClaim(row, request, null, content);
                 })
                 .orElseThrow();
-    }
-
-    /** The commit also confirms the earlier rows of its chain. */
-    @Override
-    RoundTrip durableCompletion(Connection connection, Claim claim) throws SQLException {
-        RoundTrip trip = super.durableCompletion(connection, claim);
-        return claim.unflushed().isEmpty()
-                ? trip
-                : addLockOfCompleted(trip.add(PLAN_BY_KEY), connection, claim.unflushed());
-    }
-
-    @Override
-    RoundTrip addLockOfCompleted(RoundTrip trip, Connection connection, List<UUID> ids) throws SQLException {
-        return trip.add(lockCompleted, connection.createArrayOf("uuid", ids.toArray()), channel, ids.size());
     }
 
     @Override

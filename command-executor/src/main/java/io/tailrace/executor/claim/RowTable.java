@@ -2,6 +2,7 @@ package io.tailrace.executor.claim;
 
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.retry.ErrorDetails;
+import io.tailrace.postgres.Commits;
 import io.tailrace.postgres.SessionPurpose;
 import io.tailrace.postgres.SessionSettings;
 import io.tailrace.postgres.Sql;
@@ -13,15 +14,15 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
-import org.jspecify.annotations.Nullable;
 import org.postgresql.PGConnection;
 
 /**
  * Locks (claims) command or inbox rows and writes (stamps) their outcomes. Every method runs in the transaction of its
  * connection, and only those that say so end it. The SQL functions document their locks. Thread-safe.
  *
- * <p>A completion that a claim finds may not be flushed yet. After the verdict {@code SETTLED}, a worker must therefore commit
- * its row lock before the offset advances.
+ * <p>A completion that a claim finds may not be durable yet: its wait for a standby may have been cancelled, and executors of
+ * release 0.7 commit asynchronously. After the verdict {@code SETTLED}, a worker must therefore commit its row lock before the
+ * offset advances.
  */
 public abstract sealed class RowTable permits CommandTable, InboxTable {
 
@@ -36,12 +37,6 @@ public abstract sealed class RowTable permits CommandTable, InboxTable {
 
     /** The application's connection may have any defaults. Behind a pooler, a chained transaction may have them too. */
     private static final String SETTINGS = SessionSettings.transactionSql(SessionPurpose.WORKER, false);
-
-    private static final String PREPARE_FLUSH = "SELECT " + Plans.BY_KEY + ", " + Completion.WAIT_FOR_FLUSH;
-
-    private static final String REQUIRE_COMPLETED = "SELECT "
-            + Completion.failUnless("(SELECT t.status = 'COMPLETED' FROM %s t WHERE %s)")
-            + " FROM (SELECT ?::text AS subscription, ?::uuid AS id) q";
 
     private static final String REFUND = """
             UPDATE %1$s c
@@ -61,7 +56,6 @@ public abstract sealed class RowTable permits CommandTable, InboxTable {
     final int limitMillis;
     final String rowCondition;
     private final DatabaseRequirements requirements;
-    private final String requireCompleted;
 
     /**
      * @param rowCondition selects the row {@code t} by {@code q.id} and {@code q.subscription}
@@ -80,7 +74,6 @@ public abstract sealed class RowTable permits CommandTable, InboxTable {
         this.limitMillis = Math.toIntExact(limit.toMillis());
         this.requirements = requirements;
         this.rowCondition = rowCondition;
-        this.requireCompleted = REQUIRE_COMPLETED.formatted(this.table, rowCondition);
     }
 
     /** Returns the unmet database requirements, each with its fix. */
@@ -99,7 +92,7 @@ public abstract sealed class RowTable permits CommandTable, InboxTable {
     }
 
     /**
-     * Tries to lock the row and its key. Also sets the savepoint for {@link #rollbackToSavepoint}. A completion may not be on disk
+     * Tries to lock the row and its key. Also sets the savepoint for {@link #rollbackToSavepoint}. A completion may not be durable
      * yet, so the caller must commit before it acts on a settled row.
      */
     public Claim claim(Connection connection, ClaimRequest request) throws SQLException {
@@ -114,24 +107,9 @@ public abstract sealed class RowTable permits CommandTable, InboxTable {
     /**
      * Like {@link #claim}, as the first statement of a transaction that the application has begun. Applies a worker's settings in
      * the same round trip.
-     *
-     * @param predecessor the key's previous row, if another connection has completed it without waiting for the WAL flush
-     * @return empty if a crash or failover has undone that completion; the caller must then roll back
      */
-    public Optional<Claim> openAndClaim(Connection connection, ClaimRequest request, @Nullable UUID predecessor)
-            throws SQLException {
-        RoundTrip trip = new RoundTrip().add(SETTINGS);
-        if (predecessor != null) {
-            trip.add(requireCompleted, channel, predecessor);
-        }
-        try {
-            return Optional.of(claimAfter(trip, connection, request));
-        } catch (SQLException error) {
-            if (Completion.isFailedCondition(error)) {
-                return Optional.empty();
-            }
-            throw error;
-        }
+    public Claim openAndClaim(Connection connection, ClaimRequest request) throws SQLException {
+        return claimAfter(new RoundTrip().add(SETTINGS), connection, request);
     }
 
     /** Sends the trip's statements with the claim. A quick claim that finds no row costs a second round trip. */
@@ -178,45 +156,30 @@ public abstract sealed class RowTable permits CommandTable, InboxTable {
                 connection, durableCompletion(connection, claim).add("COMMIT"));
     }
 
-    /** Like {@link #completeAndCommit}, but waits only if there are synchronous standbys. A {@link #flush} must follow. */
-    public boolean completeAndCommitUnflushed(Connection connection, Claim claim) throws SQLException {
-        return runUnlessClaimLost(
-                connection,
-                releaseAnd(completion(connection).unflushed(), claim).add("COMMIT"));
-    }
-
     /**
-     * What {@link #completeAndClaim} has achieved.
+     * Like {@link #completeAndCommit}, and claims the next row in the same round trip. The server begins that claim only when the
+     * commit is durable.
      *
-     * @param isCommitted false if the first claim is lost; the caller must then roll back
-     * @param next null if that claim has failed
-     */
-    public record Chained(boolean isCommitted, @Nullable Claim next) {}
-
-    /**
-     * Completes a row, commits without waiting for the WAL flush, and claims the next one, all in one round trip. The next
-     * transaction runs in the same backend, also behind a pooler, so it cannot outlast a crash that undoes this one. A chain
-     * must end with the durable completion of its last claim, or with a {@link #flush}.
-     *
+     * @return empty if the first claim is lost; the caller must then roll back
      * @throws SQLException if the commit has failed or is in doubt
      */
-    public Chained completeAndClaim(Connection connection, Claim done, ClaimRequest next) throws SQLException {
+    public Optional<Claim> completeAndClaim(Connection connection, Claim done, ClaimRequest next) throws SQLException {
+        RoundTrip trip = durableCompletion(connection, done).add("COMMIT AND CHAIN");
+        // A connection to a pooler does not notice that a chained transaction begins.
+        if (!(connection.unwrap(Connection.class) instanceof PGConnection)) {
+            trip.add(SETTINGS);
+        }
         try {
-            RoundTrip trip = releaseAnd(completion(connection).chained(), done).add("COMMIT AND CHAIN");
-            // A connection to a pooler does not notice that a chained transaction begins.
-            if (!(connection.unwrap(Connection.class) instanceof PGConnection)) {
-                trip.add(SETTINGS);
-            }
-            return new Chained(true, claimAfter(trip, connection, next).after(done));
+            return Optional.of(claimAfter(trip, connection, next));
         } catch (SQLException error) {
             if (Completion.meansClaimLost(error)) {
-                return new Chained(false, null);
+                return Optional.empty();
             }
-            // An error of the next claim must not cost this row an attempt.
-            if (hasCommitted(connection, done, error)) {
-                return new Chained(true, null);
-            }
-            throw error;
+            // An error of the next claim is no failure of this row. But it may hide that the standby has not confirmed
+            // the commit.
+            throw hasCommitted(connection, done, error)
+                    ? new SQLException(error.getMessage(), Commits.RESOLUTION_UNKNOWN, error)
+                    : error;
         }
     }
 
@@ -230,32 +193,12 @@ public abstract sealed class RowTable permits CommandTable, InboxTable {
         }
     }
 
-    /**
-     * Makes the commits of these completed rows durable, on any connection and in one round trip. It commits their row locks,
-     * which waits for the WAL flush and for a synchronous standby. Keys are not locked, since other workers may have them by now.
-     *
-     * @return false if a row is locked, or is not completed because the server has crashed or failed over since
-     */
-    public boolean flush(Connection connection, List<UUID> ids) throws SQLException {
-        return addLockOfCompleted(new RoundTrip().add(PREPARE_FLUSH), connection, ids)
-                .add("COMMIT")
-                .isTrue(connection);
-    }
-
-    private RoundTrip releaseAnd(String completion, Claim claim) {
-        return new RoundTrip().add(RELEASE).add(completion, completionParameters(claim));
-    }
-
-    /** The statements before a commit that waits for the WAL flush. */
-    RoundTrip durableCompletion(Connection connection, Claim claim) throws SQLException {
-        return releaseAnd(completion(connection).durable(), claim);
+    private RoundTrip durableCompletion(Connection connection, Claim claim) throws SQLException {
+        return new RoundTrip().add(RELEASE).add(completion(connection).durable(), completionParameters(claim));
     }
 
     /** Sends the trip's statements, the table's claim function and the savepoint. */
     abstract Claim callClaimFunction(RoundTrip trip, Connection connection, ClaimRequest request) throws SQLException;
-
-    /** Adds the query that locks completed rows, and returns whether it has locked all. */
-    abstract RoundTrip addLockOfCompleted(RoundTrip trip, Connection connection, List<UUID> ids) throws SQLException;
 
     abstract QuickClaim quickClaim();
 

@@ -105,7 +105,7 @@ public final class RowTransaction implements AutoCloseable {
         return Optional.ofNullable(notReleased);
     }
 
-    /** Whether a callback may wait for the commit, and take it for durable. Only {@link #commit} may then send it. */
+    /** Whether a callback may wait for the commit. Only {@link #commit} may then send it. */
     public boolean mayHaveCallbacks() {
         return managed != null && (!releasesRows || notReleased != null);
     }

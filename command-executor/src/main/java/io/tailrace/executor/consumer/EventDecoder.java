@@ -138,10 +138,11 @@ public final class EventDecoder implements DueRecordDecoder {
         return headers.kind().filter(RecordKind.REPLAY::equals).isPresent();
     }
 
-    /** A replay lacks the secrets that were redacted in its dead letter. */
+    /** A replay lacks the secrets that were redacted in its dead letter, also when it returns as a redelivery. */
     private static boolean isIncomplete(Headers headers) {
         return headers.has(PayloadForm.OMITTED)
-                || (isReplay(headers) && headers.entries().stream().anyMatch(entry -> entry.value() == null));
+                || (headers.text(HeaderName.REPLAY_ID).isPresent()
+                        && headers.entries().stream().anyMatch(entry -> entry.value() == null));
     }
 
     private static int version(RowName event, OptionalInt declared) {

@@ -12,7 +12,6 @@ import io.tailrace.contract.BackgroundLoop;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.Health.State;
 import io.tailrace.contract.StartRefused;
-import io.tailrace.contract.config.RouterConfig.Guarantee;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.executor.metrics.ExecutorMetrics;
@@ -129,11 +128,6 @@ public final class ExecutorConsumer implements AutoCloseable {
 
     public static String commandGroup(TailraceConfig config) {
         return config.namespace().executorGroup(Topics.COMMANDS, config.source().name());
-    }
-
-    /** Whether the router writes in transactions. If not, a gap in the offsets always means deleted records. */
-    public static boolean isTransactional(TailraceConfig config) {
-        return config.router().guarantee() == Guarantee.EXACTLY_ONCE;
     }
 
     /** Returns the time without heartbeats after which the broker reassigns a member's partitions. */

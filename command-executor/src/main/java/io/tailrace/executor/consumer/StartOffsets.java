@@ -161,7 +161,7 @@ final class StartOffsets {
         Map<TopicPartition, Long> positions = new HashMap<>(outOfRange.offsetOutOfRangePartitions());
         try (Admin admin = KafkaClients.admin(config.kafka())) {
             if (!new GroupOffsetInitializer(admin, config, spec.group())
-                    .withTransactional(ExecutorConsumer.isTransactional(config))
+                    .withTransactional(true)
                     .areDeletedMarkers(positions)) {
                 return Map.of();
             }

@@ -47,8 +47,7 @@ public record SubscriptionOffsets(
     }
 
     public GroupOffsetInitializer initializer() {
-        return new GroupOffsetInitializer(
-                admin, config, group, committer, ExecutorConsumer.isTransactional(config), Clock.systemUTC());
+        return new GroupOffsetInitializer(admin, config, group, committer, true, Clock.systemUTC());
     }
 
     /**

@@ -29,8 +29,7 @@ public interface Transactions {
     Transaction begin(DataSource executorPool) throws SQLException;
 
     /**
-     * Whether this manager implements {@link Transaction#releaseRow}. If not, each row has its own transaction, and each
-     * commit waits for its own WAL flush.
+     * Whether this manager implements {@link Transaction#releaseRow}. If not, each row has its own transaction.
      *
      * <p>If so, the executor also records a command's last failure on the transaction's connection. It rolls back to the
      * savepoint before the handler, marks the command as dead, sends COMMIT itself, and then calls only {@code close}.
@@ -59,15 +58,14 @@ public interface Transactions {
 
         /**
          * Ends a row's part in this transaction, unless something of it waits for the commit, such as a callback. Afterwards
-         * the executor may run another row in the transaction, or commit without waiting for the WAL flush. So nothing of the
-         * row may remain in memory, such as its entities. The executor calls this after {@link #flush}, and an exception counts
-         * in the same way.
+         * the executor may run another row in the transaction. So nothing of the row may remain in memory, such as its
+         * entities. The executor calls this after {@link #flush}, and an exception counts in the same way.
          *
          * <p>After a release the executor may send COMMIT on the connection itself, to save a round trip. It then still calls
          * {@link #commit}, which must have nothing left to write.
          *
          * @return empty if the row is released; or else the reason for the log, such as {@code "it has a commit callback"}.
-         *     The row is then the transaction's last, and the commit waits for the flush.
+         *     The row is then the transaction's last, and only {@link #commit} commits it.
          */
         default Optional<String> releaseRow() throws SQLException {
             return Optional.of("the application's Transactions do not implement releaseRow()");

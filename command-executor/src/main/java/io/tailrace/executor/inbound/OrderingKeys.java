@@ -3,6 +3,7 @@ package io.tailrace.executor.inbound;
 import io.tailrace.contract.config.InboundConfig;
 import io.tailrace.contract.config.RecordTemplate;
 import io.tailrace.contract.header.HeaderName;
+import io.tailrace.contract.header.Received;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Sha256;
 import java.util.HexFormat;
@@ -76,7 +77,7 @@ final class OrderingKeys {
                     "Records without a key run one after another in each partition. To run them in parallel, set"
                             + " inbound.{}.key to a template or to none: topic={}",
                     fields);
-            return fields.record().topic() + "-" + fields.record().partition();
+            return Received.inventedKey(fields.record().topic(), fields.record().partition());
         }
         if (key != null && envelope.form() == Envelope.Form.TAILRACE && !envelope.hasRoutedKey()) {
             // A stream processor has chosen another key, and copied the headers.

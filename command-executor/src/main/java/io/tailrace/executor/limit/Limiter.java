@@ -191,13 +191,6 @@ final class Limiter {
         return isFree;
     }
 
-    synchronized boolean renew(Permit permit) {
-        long now = checkTerm();
-        return permit.term == term
-                && permit.next.stream().noneMatch(id -> bucket(id, now).blocksWaiter())
-                && extend(permit);
-    }
-
     synchronized boolean isValid(Permit permit) {
         long now = checkTerm();
         return permit.term == term && permit.next.stream().allMatch(id -> permit.held.contains(bucket(id, now)));

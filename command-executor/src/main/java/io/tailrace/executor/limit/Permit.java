@@ -39,14 +39,6 @@ public final class Permit implements Admission {
         return next.isEmpty() || limiter.extend(this);
     }
 
-    /**
-     * Makes this the permit for a further row of the same flow, whose transaction follows at once. Returns false if the limits
-     * do not allow that now, or if other rows wait for the permit.
-     */
-    public boolean renew() {
-        return next.isEmpty() || limiter.renew(this);
-    }
-
     /** Whether the run may begin now. A permit runs out when the database has not answered within the term. */
     public boolean isValid() {
         return next.isEmpty() || limiter.isValid(this);

@@ -19,6 +19,6 @@ public @interface Retry {
     /** The number of failed attempts after which the row becomes a dead letter. */
     int maxAttempts() default 0;
 
-    /** Whether later rows of the key then {@code continue}, or wait for an operator: {@code halt-key}. */
+    /** Whether later rows of the key then wait for an operator, as by default ({@code halt-key}), or {@code continue}. */
     String onDeadLetter() default "";
 }

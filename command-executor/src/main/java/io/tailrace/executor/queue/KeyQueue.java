@@ -1,6 +1,7 @@
 package io.tailrace.executor.queue;
 
 import java.util.ArrayDeque;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Predicate;
@@ -10,9 +11,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The queued rows of one ordering key in one partition, oldest first.
  *
- * <p>A non-empty queue is either ready, taken or {@linkplain Worker held} by a worker, or delayed on the timer.
- * {@link KeyedWorkerPool} guards it with
- * its lock; the public methods take that lock themselves. A worker may call them while it has the queue.
+ * <p>A non-empty queue is either ready, taken by a worker, or delayed on the timer. {@link KeyedWorkerPool} guards it
+ * with its lock; the public methods take that lock themselves. A worker may call them while it has the queue.
  */
 public final class KeyQueue {
 
@@ -20,6 +20,9 @@ public final class KeyQueue {
     private final KeyedWorkerPool owner;
     private final ArrayDeque<RowTask> tasks = new ArrayDeque<>(1);
     private volatile @Nullable RowTask current;
+
+    /** How many leading tasks a worker may have seen. Releasing only those keeps a turn's cost independent of the queue's length. */
+    private int seen;
 
     /** Further queues that the worker of this queue has taken. */
     List<KeyQueue> borrowed = List.of();
@@ -48,6 +51,10 @@ public final class KeyQueue {
         return tasks.getFirst();
     }
 
+    RowTask second() {
+        return tasks.stream().skip(1).findFirst().orElseThrow();
+    }
+
     /** The flow of the first row. */
     Flow flow() {
         return tasks.getFirst().flow();
@@ -65,6 +72,7 @@ public final class KeyQueue {
             RowTask head = tasks.removeFirst();
             tasks.addFirst(task);
             tasks.addFirst(head);
+            seen++;
         }
     }
 
@@ -72,13 +80,20 @@ public final class KeyQueue {
     RowTask acquire() {
         RowTask head = tasks.getFirst();
         current = head;
+        seen = Math.max(seen, 1);
         return head;
     }
 
     /** Removes the finished rows and marks the queue as no longer taken. */
     void release() {
-        tasks.forEach(RowTask::repack);
-        tasks.removeIf(task -> task.finished);
+        for (Iterator<RowTask> each = tasks.iterator(); seen > 0 && each.hasNext(); seen--) {
+            RowTask task = each.next();
+            task.repack();
+            if (task.finished) {
+                each.remove();
+            }
+        }
+        seen = 0;
         current = null;
         worker = null;
     }
@@ -101,30 +116,15 @@ public final class KeyQueue {
         return Objects.requireNonNull(worker, "bug in the executor: a key's queue is read while no worker owns it");
     }
 
-    /** Lets a held key have turns again, for its unfinished rows. Any thread may call it, once. */
-    public void letGo() {
-        owner.letGo(this);
-    }
-
-    /** Returns the first task that is not among these; null if there is none. */
-    public @Nullable RowTask firstExcept(List<RowTask> processed) {
-        synchronized (owner) {
-            for (RowTask task : tasks) {
-                if (!processed.contains(task)) {
-                    return task;
-                }
-            }
-            return null;
-        }
-    }
-
     /** Returns the tasks after the head, in order; empty for an unkeyed row. */
     public List<RowTask> following(int limit) {
         synchronized (owner) {
             if (id.assignment().isRevoked()) {
                 return List.of();
             }
-            return tasks.stream().filter(task -> task != current).limit(limit).toList();
+            List<RowTask> following = tasks.stream().skip(1).limit(limit).toList();
+            seen = Math.max(seen, 1 + following.size());
+            return following;
         }
     }
 
@@ -137,11 +137,7 @@ public final class KeyQueue {
     }
 
     List<RowTask> leading(int limit, Predicate<RowTask> eligible) {
+        seen = Math.max(seen, limit);
         return tasks.stream().limit(limit).takeWhile(eligible).toList();
-    }
-
-    /** Whether another row may start. False after revocation, during a database outage and on shutdown. */
-    public boolean canContinue() {
-        return owner.canContinue(assignment());
     }
 }

@@ -263,10 +263,6 @@ public final class KeyedWorkerPool implements AutoCloseable {
         timer.shutdownNow();
     }
 
-    synchronized boolean canContinue(PartitionAssignment assignment) {
-        return !paused && isActive(assignment);
-    }
-
     /** See {@link KeyQueue#collect}. */
     synchronized List<RowTask> collect(KeyQueue own, int limit, Predicate<RowTask> eligible) {
         List<RowTask> tasks = new ArrayList<>(own.leading(limit, eligible));
@@ -279,18 +275,9 @@ public final class KeyedWorkerPool implements AutoCloseable {
         return tasks;
     }
 
-    /** See {@link KeyQueue#letGo}. */
-    void letGo(KeyQueue held) {
-        synchronized (this) {
-            if (release(held)) {
-                scheduler.add(held);
-                dispatch();
-            }
-            if (isActive(held.assignment())) {
-                return;
-            }
-        }
-        notifyDropped(held.tasksWithAttachment().toList());
+    /** See {@link Scheduler#startSuccessor}. */
+    synchronized @Nullable Turn startSuccessor(Turn turn, Predicate<RowTask> isWanted) {
+        return stopped || paused ? null : scheduler.startSuccessor(turn, isWanted, System.nanoTime());
     }
 
     /** Gives a thread to each key that can start. */
@@ -321,12 +308,12 @@ public final class KeyedWorkerPool implements AutoCloseable {
     }
 
     private void work(Turn first) {
+        Worker worker = new Worker(this);
         Turn turn = first;
         while (turn != null) {
-            Worker worker = new Worker(this, scheduler, turn);
             Duration wait = ERROR_BACKOFF;
             try {
-                wait = Objects.requireNonNull(processor).apply(turn.queue());
+                wait = Objects.requireNonNull(processor).apply(worker.begin(turn));
             } catch (Throwable e) {
                 LOG.error(
                         "Unexpected error in a worker; retrying the row in {} ms: {}",
@@ -337,29 +324,29 @@ public final class KeyedWorkerPool implements AutoCloseable {
             if (Thread.interrupted()) {
                 LOG.trace("Ignoring a late interrupt for a handler that has returned");
             }
-            worker.cancelReservation();
-            turn = returnQueue(worker.turn(), wait);
+            turn = returnQueue(worker, wait);
         }
     }
 
     /** Returns this worker's next turn. It takes one itself, so a busy pool wakes no thread. */
-    private @Nullable Turn returnQueue(Turn turn, Duration wait) {
-        KeyQueue queue = turn.queue();
+    @Nullable
+    Turn returnQueue(Worker worker, Duration wait) {
+        KeyQueue queue = worker.turn().queue();
         synchronized (this) {
             if (isActive(queue.assignment())) {
-                return endTurnAndTake(turn, wait);
+                return endTurnAndTake(worker, wait);
             }
             queue.release();
         }
         // Clean up outside the lock, but while still counted as running, so that shutdown does not close the pool
         // meanwhile.
         notifyDropped(queue.tasksWithAttachment().toList());
-        return endTurnAndTake(turn, wait);
+        return endTurnAndTake(worker, wait);
     }
 
-    private synchronized @Nullable Turn endTurnAndTake(Turn turn, Duration wait) {
-        endTurn(turn, wait);
-        Turn next = nextTurn();
+    private synchronized @Nullable Turn endTurnAndTake(Worker worker, Duration wait) {
+        endTurn(worker.turn(), wait);
+        Turn next = worker.successor != null ? worker.successor : nextTurn();
         dispatch();
         return next;
     }
@@ -384,7 +371,7 @@ public final class KeyedWorkerPool implements AutoCloseable {
     }
 
     /** Returns whether the queue has rows left to run. */
-    boolean release(KeyQueue queue) {
+    private boolean release(KeyQueue queue) {
         queue.release();
         if (queue.isEmpty()) {
             queues.remove(queue.id, queue);

@@ -94,9 +94,6 @@ final class ReadyKeys {
         }
     }
 
-    /** A key that has left its line, and whose turn begins when the worker's present one ends. */
-    record Reservation(KeyQueue queue, Kind kind) {}
-
     private final Capacity capacity;
     private final Set<Scope> suspended;
     private final Map<String, Name> names = new HashMap<>();
@@ -115,7 +112,7 @@ final class ReadyKeys {
     }
 
     /** @param keepsPlace whether the key goes to the front of its line, because it could not use its turn */
-    Line add(KeyQueue queue, Kind kind, boolean keepsPlace) {
+    void add(KeyQueue queue, Kind kind, boolean keepsPlace) {
         Line line = lines.computeIfAbsent(new LineId(queue.flow(), kind), id -> {
             Name name = names.computeIfAbsent(id.flow().name(), Name::new);
             name.lines++;
@@ -127,7 +124,6 @@ final class ReadyKeys {
             line.keys.addLast(queue);
         }
         update(line);
-        return line;
     }
 
     /**
@@ -195,27 +191,25 @@ final class ReadyKeys {
     }
 
     /**
-     * Takes the key out of its line that would start if the turn ended now. Returns null if that key is not wanted, and
-     * never a key behind it.
+     * Gives a turn's worker to the key that is next, although the turn has yet to {@link #finish}. Returns null if that key may
+     * not start, and never a key behind it.
      */
     @Nullable
-    Reservation reserveAfter(Turn turn, Predicate<Line> isWanted) {
+    Turn startSuccessor(Turn turn, Predicate<Line> mayStart, long now) {
         if (waiting.isEmpty() || turn.isSpare()) {
             return null;
         }
         Name name = waiting.iterator().next();
         Line line = name.waiting.iterator().next();
-        if (capacity.room(running.size() - 1, name.running(), false) != Room.ANY || !isWanted.test(line)) {
+        // A further row of the turn's key is not in line yet. It would wait behind its own flow, but must not lose to
+        // another.
+        boolean isFair = turn.queue().size() == 1
+                || line.id.flow().equals(turn.queue().second().flow());
+        if (!isFair || capacity.room(running.size() - 1, name.running(), false) != Room.ANY || !mayStart.test(line)) {
             return null;
         }
-        KeyQueue queue = line.keys.removeFirst();
-        queue.acquire();
-        update(line);
-        return new Reservation(queue, line.id.kind());
-    }
-
-    Turn start(Reservation reserved, long now) {
-        return start(add(reserved.queue(), reserved.kind(), true), false, now);
+        running.remove(turn);
+        return start(line, false, now);
     }
 
     /** Ends a turn. Add its key again first, or a line with only that key would forget the time that it has used. */

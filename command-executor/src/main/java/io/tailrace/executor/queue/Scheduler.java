@@ -1,7 +1,7 @@
 package io.tailrace.executor.queue;
 
 import io.tailrace.executor.queue.ReadyKeys.Kind;
-import io.tailrace.executor.queue.ReadyKeys.Reservation;
+import io.tailrace.executor.queue.ReadyKeys.Line;
 import io.tailrace.executor.queue.ReadyKeys.Turn;
 import io.tailrace.executor.queue.WorkerCounts.Room;
 import java.util.HashSet;
@@ -106,33 +106,17 @@ final class Scheduler {
     }
 
     /**
-     * See {@link ReadyKeys#reserveAfter}. Slow keys and suspects are not reserved, nor a row that has a turn in order to ask
-     * the limits.
+     * See {@link ReadyKeys#startSuccessor}. Suspects run alone, and a slow key would gain nothing.
+     *
+     * @param isWanted must refuse rows with a limit, whose turns {@link #next} counts
      */
     @Nullable
-    Reservation reserveAfter(Turn turn, Predicate<RowTask> isWanted) {
-        return transactional.reserveAfter(turn, line -> switch (line.id.kind()) {
+    Turn startSuccessor(Turn turn, Predicate<RowTask> isWanted, long now) {
+        Predicate<Line> mayStart = line -> switch (line.id.kind()) {
             case SLOW, SUSPECT, REFUSED_RETRY -> false;
-            case NORMAL, BURST, RETRY ->
-                !line.nextRow().staysSuspect
-                        && (allowedOne.isEmpty()
-                                || !allowedOne.contains(line.nextRow().scope()))
-                        && isWanted.test(line.nextRow());
-        });
-    }
-
-    /** Returns a reserved key to the front of its line. */
-    void cancel(Reservation reserved) {
-        add(reserved.queue(), reserved.kind(), true);
-    }
-
-    /** Ends a turn whose head has run, without adding its key again, and starts that of the reserved key. */
-    Turn passOn(Turn turn, Reservation reserved, long now) {
-        // In this order, or a line of both keys would forget the time that it has used.
-        Turn next = transactional.start(reserved, now);
-        isolation.onStarted(next);
-        transactional.finish(turn, true, now);
-        return next;
+            case NORMAL, BURST, RETRY -> !line.nextRow().staysSuspect && isWanted.test(line.nextRow());
+        };
+        return turn.head().suspect ? null : transactional.startSuccessor(turn, mayStart, now);
     }
 
     /** A turn that a limit has refused tells nothing about the key's speed. */

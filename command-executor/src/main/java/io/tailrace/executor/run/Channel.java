@@ -4,6 +4,9 @@ import io.tailrace.contract.config.ExecutorConfig;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.header.HeaderName;
+import io.tailrace.contract.header.Headers;
+import io.tailrace.contract.header.KeyPurpose;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.record.OutboxMode;
 import io.tailrace.contract.redact.SecretMask;
@@ -104,6 +107,26 @@ public record Channel(
                 clock.instant(),
                 jitter.getAsDouble(),
                 handlerWait);
+    }
+
+    /** Whether the claimed row stops its key if it is given up. */
+    boolean stopsKey(Claim claim) {
+        ClaimedRow row = claim.requireRow();
+        Headers headers = HeadersColumn.everyString(row.headersJson()).toBuilder()
+                .put(HeaderName.CE_ID, claim.id().toString())
+                .putIfPresent(HeaderName.CE_PARTITIONKEY, row.orderingKey())
+                .putIfPresent(HeaderName.CE_CAUSATIONID, row.origin().causationId())
+                .build();
+        return row.orderingKey() != null && stopsKey(row.name(), headers);
+    }
+
+    /** The same for a row with a key, of which only a record is at hand. */
+    boolean stopsKey(String name, Headers headers) {
+        return config.onDeadLetterOf(name)
+                .stopsKey(
+                        handlers.isCommands()
+                                ? KeyPurpose.commandAsksForOrder(headers)
+                                : KeyPurpose.eventAsksForOrder(headers));
     }
 
     SecretMask mask(ClaimedRow row) {

@@ -24,12 +24,11 @@ record ExternalRunner(WorkerContext context, HandlerInvoker invoker, RowStamper 
     private static final RowDecision NOT_CALLED = new RowDecision.ClaimAgain(BackoffReason.LOST);
 
     /** Commits the claim's transaction. */
-    void lease(Connection connection, KeyBatch batch, Claim claim, RowDecision.RunHandler decision)
-            throws SQLException {
-        context.recordStart(batch.current(), claim);
+    void lease(Connection connection, KeyTurn turn, Claim claim, RowDecision.RunHandler decision) throws SQLException {
+        context.recordStart(turn.head(), claim);
         ExternalRun run = new ExternalRun(context, claim, decision);
         // Before the commit: if its acknowledgement is lost, only this worker can return the lease early.
-        batch.state().lease(run);
+        turn.state().lease(run);
         run.leaseAndCommit(connection);
     }
 
@@ -61,29 +60,29 @@ record ExternalRunner(WorkerContext context, HandlerInvoker invoker, RowStamper 
     }
 
     /** Ends the lease, and stamps the result of the call if there was one. */
-    void stamp(Connection connection, KeyBatch batch) throws SQLException {
-        ClaimState state = batch.state();
+    void stamp(Connection connection, KeyTurn turn) throws SQLException {
+        ClaimState state = turn.state();
         ClaimState.WithLease phase = state.require(ClaimState.WithLease.class);
         RowDecision decision = phase instanceof ClaimState.Called called ? called.decision() : NOT_CALLED;
         boolean hadLease = decision instanceof RowDecision.Complete
-                ? stampSuccess(connection, batch, phase.run())
-                : stampFailure(connection, batch, phase.run(), decision);
+                ? stampSuccess(connection, turn, phase.run())
+                : stampFailure(connection, turn, phase.run(), decision);
         if (!hadLease) {
             connection.rollback();
             state.dropLease();
-            onLeaseLost(batch, phase);
+            onLeaseLost(turn, phase);
         }
     }
 
-    private boolean stampSuccess(Connection connection, KeyBatch batch, ExternalRun run) throws SQLException {
+    private boolean stampSuccess(Connection connection, KeyTurn turn, ExternalRun run) throws SQLException {
         if (!run.completeAndCommit(connection, context.scrubber())) {
             return false;
         }
-        stamper.onCompleted(batch, run.claim);
+        stamper.onCompleted(turn, run.claim);
         return true;
     }
 
-    private boolean stampFailure(Connection connection, KeyBatch batch, ExternalRun run, RowDecision failure)
+    private boolean stampFailure(Connection connection, KeyTurn turn, ExternalRun run, RowDecision failure)
             throws SQLException {
         Claim claim = run.convertToClaim(connection).orElse(null);
         if (claim == null) {
@@ -92,24 +91,24 @@ record ExternalRunner(WorkerContext context, HandlerInvoker invoker, RowStamper 
         boolean isHeld = run.holdForLostRequest(connection, claim, failure.errorDetails());
         if (failure instanceof RowDecision.ClaimAgain repeat) {
             connection.commit();
-            batch.state().dropLease();
-            batch.repeat(repeat);
+            turn.state().dropLease();
+            turn.repeat(repeat);
         } else if (isHeld) {
             // The row's claims are refused until the hold ends. The first one after that stamps the failure.
             connection.commit();
-            batch.state().dropLease();
-            batch.state().postponeStamp(failure);
-            batch.backOff(BackoffReason.BUSY);
+            turn.state().dropLease();
+            turn.state().postponeStamp(failure);
+            turn.backOff(BackoffReason.BUSY);
         } else {
             run.reserveIfStillWorking(connection, failure);
-            stamper.stamp(connection, batch, claim, failure);
+            stamper.stamp(connection, turn, claim, failure);
         }
         return true;
     }
 
-    private static void onLeaseLost(KeyBatch batch, ClaimState.WithLease phase) {
+    private static void onLeaseLost(KeyTurn turn, ClaimState.WithLease phase) {
         if (phase instanceof ClaimState.Leased) {
-            batch.backOff(BackoffReason.LOST);
+            turn.backOff(BackoffReason.LOST);
             return;
         }
         // A stamp is repeated if its commit was in doubt, and then finds no lease although it has committed.
@@ -119,6 +118,6 @@ record ExternalRunner(WorkerContext context, HandlerInvoker invoker, RowStamper 
                         + " another worker; tailrace trace shows its state: rowId={} name={}",
                 phase.run().claim.id(),
                 SafeText.of(phase.run().claim.name()));
-        batch.backOff(BackoffReason.FENCED);
+        turn.backOff(BackoffReason.FENCED);
     }
 }

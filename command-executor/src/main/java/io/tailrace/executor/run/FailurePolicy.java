@@ -208,9 +208,11 @@ record FailurePolicy(
         return new RowDecision.MarkDead(0, reason, errorDetails);
     }
 
-    /** Decides for an event whose payload the raw topic no longer has. */
+    /** Decides for an event whose payload is neither in the raw topic nor whole in the outbox. */
     RowDecision payloadGone() {
-        ErrorDetails errorDetails = ErrorDetails.of("PayloadGone", "the payload is no longer in the raw topic");
+        ErrorDetails errorDetails = ErrorDetails.of(
+                "PayloadGone",
+                "the payload is no longer in the raw topic, and the outbox has no row that is whole and valid");
         return new RowDecision.MarkDead(0, Reason.ROW_GONE, errorDetails);
     }
 

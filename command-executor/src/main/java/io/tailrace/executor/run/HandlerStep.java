@@ -26,12 +26,12 @@ record HandlerStep(WorkerContext context, HandlerInvoker invoker, RowClaimer cla
 
     /** See {@link RunChain.Attempt#run}. */
     RowDecision run(
-            RowTransaction transaction, KeyBatch batch, RowClaimer.Claimed claimed, @Nullable HandlerOutcome refusal) {
+            RowTransaction transaction, KeyTurn turn, RowClaimer.Claimed claimed, @Nullable HandlerOutcome refusal) {
         Claim claim = claimed.claim();
         RowDecision.RunHandler run = claimed.run();
-        context.recordStart(batch.current(), claim);
-        if (!batch.mayRun()) {
-            return claimAgain(transaction, batch, LOST);
+        context.recordStart(turn.head(), claim);
+        if (!turn.mayRun()) {
+            return claimAgain(transaction, turn, LOST);
         }
         HandlerOutcome outcome = refusal != null
                 ? refusal
@@ -40,33 +40,29 @@ record HandlerStep(WorkerContext context, HandlerInvoker invoker, RowClaimer cla
                         transaction,
                         claim,
                         context.channel().config().handlerTimeout(),
-                        batch::startRun);
-        RowDecision decision = end(transaction, batch, claim, run, outcome);
-        if (decision.equals(LOST) && batch.state().countLostRun() % LOST_RUNS_BETWEEN_LOGS == LOST_RUNS_TO_LOG) {
+                        turn::startRun);
+        RowDecision decision = end(transaction, turn, claim, run, outcome);
+        if (decision.equals(LOST) && turn.state().countLostRun() % LOST_RUNS_BETWEEN_LOGS == LOST_RUNS_TO_LOG) {
             LOG.warn(
                     "A row loses its database connection in each run, and is run again without using an attempt. {}: {}",
                     transaction.isManaged()
                             ? "The likely cause is a timeout of the transaction manager or its pool, which must exceed executor.handler-timeout"
                             : "The likely cause is a timeout of a proxy or pooler, or a statement that ends its own session",
-                    batch.current().record());
+                    turn.head().record());
         }
         return decision;
     }
 
     private RowDecision end(
-            RowTransaction transaction,
-            KeyBatch batch,
-            Claim claim,
-            RowDecision.RunHandler run,
-            HandlerOutcome outcome) {
+            RowTransaction transaction, KeyTurn turn, Claim claim, RowDecision.RunHandler run, HandlerOutcome outcome) {
         if (outcome.isSuccess()) {
-            return complete(transaction, batch, claim, run);
+            return complete(transaction, turn, claim);
         }
         boolean stale = outcome.thrown() != null && HandlerErrorKind.requiresNewConnection(outcome.thrown());
         if (stale && transaction.isManaged()) {
             transaction.abort();
         }
-        RowDecision decision = fail(transaction, batch, claim, outcome, run.probed());
+        RowDecision decision = fail(transaction, turn, claim, outcome, run.probed());
         if (stale && !transaction.isManaged()) {
             context.pool().evictConnection(transaction.connection());
         }
@@ -74,25 +70,25 @@ record HandlerStep(WorkerContext context, HandlerInvoker invoker, RowClaimer cla
     }
 
     /** The handler's writes and the completion commit together or not at all. */
-    private RowDecision complete(RowTransaction transaction, KeyBatch batch, Claim claim, RowDecision.RunHandler run) {
+    private RowDecision complete(RowTransaction transaction, KeyTurn turn, Claim claim) {
         try {
-            return stamper.complete(transaction, batch, claim, run)
+            return stamper.complete(transaction, turn, claim)
                     ? new RowDecision.Complete()
-                    : claimAgain(transaction, batch, policy(batch, claim).claimLost(null));
+                    : claimAgain(transaction, turn, policy(turn, claim).claimLost(null));
         } catch (SQLException thrown) {
             SQLException error = transaction.withSqlState(thrown);
             // Before the outage check: this transaction may hold the resource that the server lacks.
             transaction.rollback();
-            FailurePolicy policy = policy(batch, claim);
-            return claimAgain(transaction, batch, isOutage(error, policy) ? OUTAGE : policy.afterCommitFailure(error));
+            FailurePolicy policy = policy(turn, claim);
+            return claimAgain(transaction, turn, isOutage(error, policy) ? OUTAGE : policy.afterCommitFailure(error));
         }
     }
 
     /** Rolls back the handler's writes and stamps the failure, if possible in the same transaction. */
     private RowDecision fail(
-            RowTransaction transaction, KeyBatch batch, Claim claim, HandlerOutcome outcome, @Nullable String probed) {
+            RowTransaction transaction, KeyTurn turn, Claim claim, HandlerOutcome outcome, @Nullable String probed) {
         SQLException rollbackError = invoker.undo(transaction, outcome);
-        FailurePolicy policy = policy(batch, claim);
+        FailurePolicy policy = policy(turn, claim);
         boolean outage = rollbackError == null
                 && outcome.abortReason() == HandlerWatchdog.AbortReason.NONE
                 && isOutage(outcome.thrown(), policy);
@@ -100,7 +96,7 @@ record HandlerStep(WorkerContext context, HandlerInvoker invoker, RowClaimer cla
                 claim, probed, outcome, outage ? OUTAGE : policy.afterRun(outcome, rollbackError));
         if (rollbackError == null && stampsInPlace(transaction, claim, decision)) {
             try {
-                RowDecision stamped = stamper.stamp(transaction.connection(), batch, claim, decision);
+                RowDecision stamped = stamper.stamp(transaction.connection(), turn, claim, decision);
                 if (transaction.isManaged()) {
                     // A savepoint does not undo the entities and callbacks that a transaction manager holds.
                     transaction.rollback();
@@ -109,11 +105,11 @@ record HandlerStep(WorkerContext context, HandlerInvoker invoker, RowClaimer cla
             } catch (SQLException error) {
                 LOG.debug(
                         "Storing a row's outcome failed; retrying in a new transaction: {}",
-                        batch.current().record(),
+                        turn.head().record(),
                         error);
             }
         }
-        RowDecision postponed = claimAgain(transaction, batch, decision);
+        RowDecision postponed = claimAgain(transaction, turn, decision);
         return transaction.isManaged() ? stamper.foresee(claim, postponed) : postponed;
     }
 
@@ -129,8 +125,8 @@ record HandlerStep(WorkerContext context, HandlerInvoker invoker, RowClaimer cla
                 : !(decision instanceof RowDecision.ClaimAgain);
     }
 
-    private FailurePolicy policy(KeyBatch batch, Claim claim) {
-        return context.channel().policy(claim, batch.current());
+    private FailurePolicy policy(KeyTurn turn, Claim claim) {
+        return context.channel().policy(claim, turn.head());
     }
 
     /** Returns whether a database-wide outage caused the error. If so, the workers pause until it ends. */
@@ -139,14 +135,14 @@ record HandlerStep(WorkerContext context, HandlerInvoker invoker, RowClaimer cla
     }
 
     /** Gives up the transaction. A decision that needs a stamp is kept for the next claim, which takes the same locks and fence. */
-    private RowDecision claimAgain(RowTransaction transaction, KeyBatch batch, RowDecision decision) {
+    private RowDecision claimAgain(RowTransaction transaction, KeyTurn turn, RowDecision decision) {
         transaction.rollback();
         if (decision instanceof RowDecision.ClaimAgain repeat) {
-            claimer.refundIfConnected(transaction, batch.current());
-            batch.repeat(repeat);
+            claimer.refundIfConnected(transaction, turn.head());
+            turn.repeat(repeat);
         } else {
-            batch.state().postponeStamp(decision);
-            batch.backOff(BackoffReason.LOST);
+            turn.state().postponeStamp(decision);
+            turn.backOff(BackoffReason.LOST);
         }
         return decision;
     }

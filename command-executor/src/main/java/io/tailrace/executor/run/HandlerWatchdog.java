@@ -42,9 +42,6 @@ public final class HandlerWatchdog implements AutoCloseable {
     /** Separate from the timer, so that a slow lease renewal cannot delay a timeout. Its threads start on demand. */
     private final ScheduledThreadPoolExecutor renewals = Daemons.timer("tailrace-executor-lease", 2);
 
-    /** Separate too, because a flush may wait for a standby, and its replies for Kafka. */
-    private final ScheduledThreadPoolExecutor flushes = Daemons.timer("tailrace-executor-flush", 1);
-
     private volatile boolean stopped;
 
     /** Guarded by this, as is its time. */
@@ -108,11 +105,6 @@ public final class HandlerWatchdog implements AutoCloseable {
         return renewals.scheduleWithFixedDelay(renewal, millis, millis, TimeUnit.MILLISECONDS);
     }
 
-    /** Schedules the flush of commits whose worker may be held up by its next handler. */
-    Future<?> scheduleFlush(Duration delay, Runnable flush) {
-        return flushes.schedule(flush, delay.toNanos(), TimeUnit.NANOSECONDS);
-    }
-
     /** Returns the number of handlers that ignore their timeout. Each occupies a worker. */
     public int stuckCount() {
         return stuckRuns().size();
@@ -148,7 +140,6 @@ public final class HandlerWatchdog implements AutoCloseable {
     public void close() {
         timer.shutdownNow();
         renewals.shutdownNow();
-        flushes.shutdownNow();
     }
 
     /** A running handler that can be aborted. */

@@ -78,35 +78,42 @@ final class RowClaimer {
     }
 
     /**
-     * Claims the batch's current row in a manager's new transaction. Empty if a crash has undone the previous row of its key.
+     * Claims the turn's head in a manager's new transaction.
      *
-     * @param wasRead whether the executor's own connection has just seen the row, after a flush; otherwise it was never tried
+     * @param wasRead whether the executor's own connection has just seen the row; otherwise it was never tried
      */
-    Optional<Claimed> claimManaged(RowTransaction transaction, KeyBatch batch, boolean wasRead) throws SQLException {
+    Claimed claimManaged(RowTransaction transaction, KeyTurn turn, boolean wasRead) throws SQLException {
         Connection connection = transaction.connection();
         if (!wasRead) {
-            Optional<Claim> early =
-                    table.openAndClaim(connection, batch.current().record().row(), batch.predecessor());
-            return early.isPresent() ? Optional.of(claim(connection, batch, early.get())) : Optional.empty();
+            return decide(
+                    connection,
+                    turn,
+                    table.openAndClaim(connection, turn.head().record().row()));
         }
         transaction.applySettings();
-        Claimed claimed = claim(connection, batch, null);
+        Claimed claimed = claim(connection, turn);
         if (claimed.claim().verdict() == Claim.Verdict.GONE || claimed.claim().verdict() == Claim.Verdict.UNSEEN) {
             throw new SQLException(
                     "the handler's transaction does not see its own row; every tenant's connection must reach Tailrace's tables in the source database");
         }
-        return Optional.of(claimed);
+        return claimed;
     }
 
-    /**
-     * Claims the batch's current row.
-     *
-     * @param early the claim, if it was already sent; its row was never tried before
-     */
-    Claimed claim(Connection connection, KeyBatch batch, @Nullable Claim early) throws SQLException {
-        RowTask task = batch.current();
-        Admission admission = batch.admission();
-        Claim claim = lock(connection, task, early);
+    /** Claims the turn's head. A provisional failure of the row is removed in the same transaction. */
+    Claimed claim(Connection connection, KeyTurn turn) throws SQLException {
+        ClaimState.ProvisionalFailure failure = turn.state().provisionalFailure();
+        if (failure != null) {
+            table.refundAttempt(connection, failure.stamp(), failure.before());
+        }
+        ClaimRequest request = turn.state().atOwnRevision(turn.head().record().row());
+        return decide(connection, turn, table.claim(connection, request));
+    }
+
+    /** @param locked the claim of the turn's head */
+    Claimed decide(Connection connection, KeyTurn turn, Claim locked) throws SQLException {
+        RowTask task = turn.head();
+        Admission admission = turn.admission();
+        Claim claim = claimAgainIfCrashed(connection, locked);
         logDelay(connection, task, claim.verdict());
         reusedIds.check(connection, claim);
         RowDecision withoutRun = switch (claim.verdict()) {
@@ -121,7 +128,8 @@ final class RowClaimer {
             return new Claimed(claim, withoutRun);
         }
         try {
-            Optional<Claim> loaded = context.payloads().load(claim);
+            Optional<Claim> loaded =
+                    context.payloads().load(connection, claim, task.record().headers());
             if (loaded.isEmpty()) {
                 return new Claimed(claim, channel.policy(claim, task).payloadGone());
             }
@@ -141,7 +149,7 @@ final class RowClaimer {
                 && task.isSuspect()
                 && ClaimState.of(task).provisionalFailure() == null) {
             commitProvisionalFailure(connection, task, claim);
-            return claim(connection, batch, null);
+            return claim(connection, turn);
         }
         return new Claimed(claim, decision);
     }
@@ -165,21 +173,14 @@ final class RowClaimer {
         return new RowDecision.Readmit();
     }
 
-    /** Locks a row. Its provisional failure, if any, is removed in the same transaction. */
-    private Claim lock(Connection connection, RowTask task, @Nullable Claim early) throws SQLException {
-        ClaimState state = ClaimState.of(task);
-        ClaimRequest request = state.atOwnRevision(task.record().row());
-        ClaimState.ProvisionalFailure failure = state.provisionalFailure();
-        if (failure != null) {
-            table.refundAttempt(connection, failure.stamp(), failure.before());
-        }
-        Claim claim = early != null ? early : table.claim(connection, request);
+    private Claim claimAgainIfCrashed(Connection connection, Claim claim) throws SQLException {
         if (claim.verdict() != Claim.Verdict.REPEAT || !crashedInLastAttempt(claim.requireRow())) {
             return claim;
         }
         // The row must be stamped dead at its own revision. If it is blocked, that happens on its next dispatch.
         Claim current = table.claim(
-                connection, request.withRevision(claim.requireRow().progress().revision()));
+                connection,
+                claim.request().withRevision(claim.requireRow().progress().revision()));
         return current.verdict() == Claim.Verdict.RUN ? current : claim;
     }
 
@@ -327,7 +328,7 @@ final class RowClaimer {
     private void logLockHolders(Connection connection, ClaimRequest row, int backoffs) throws SQLException {
         // A worker locks a row or its key for at most the handler timeout, so the query waits that long.
         Duration handlerTimeout = channel.config().handlerTimeout();
-        long backoffsPerLockCheck = handlerTimeout.dividedBy(KeyBatch.MAX_BUSY_BACKOFF) + 10;
+        long backoffsPerLockCheck = handlerTimeout.dividedBy(KeyTurn.MAX_BUSY_BACKOFF) + 10;
         if (backoffs == 0
                 || backoffs % backoffsPerLockCheck != 0
                 || loggedRows.size() >= MAX_LOGGED_ROWS

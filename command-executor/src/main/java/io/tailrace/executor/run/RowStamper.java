@@ -1,6 +1,5 @@
 package io.tailrace.executor.run;
 
-import io.tailrace.contract.config.ExecutorConfig;
 import io.tailrace.contract.record.Place;
 import io.tailrace.contract.record.RecordKind;
 import io.tailrace.executor.claim.Claim;
@@ -18,7 +17,7 @@ import io.tailrace.executor.metrics.ExecutorMetrics.Outcome;
 import io.tailrace.executor.queue.DueRecord;
 import io.tailrace.executor.queue.RowTask;
 import io.tailrace.executor.reply.ExecutorReply;
-import io.tailrace.executor.run.KeyResults.Report;
+import io.tailrace.executor.run.KeyTurn.Report;
 import io.tailrace.postgres.Commits;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -28,6 +27,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
@@ -51,87 +51,69 @@ final class RowStamper {
 
     private final WorkerContext context;
     private final RowTable table;
-    private final ExecutorConfig config;
     private final OutcomeLog log;
     private final Sharing sharing;
-    private final boolean defersFlush;
     private final boolean hasInterceptors;
+
+    /** Whether a row's interceptors may end while the next row is locked, as they do in a shared transaction. */
+    private final boolean claimsWithCommit;
 
     RowStamper(WorkerContext context, Sharing sharing) {
         this.sharing = sharing;
         List<RunInterceptor> runs = context.channel().handlers().handlers().runInterceptors();
         this.hasInterceptors = !runs.isEmpty();
-        // Any other interceptor may act on a completion as if it were final.
-        this.defersFlush = runs.stream().allMatch(RunInterceptor::allowsSharedTransaction);
+        this.claimsWithCommit =
+                context.channel().manager() == null && runs.stream().allMatch(RunInterceptor::allowsSharedTransaction);
         this.context = context;
         this.table = context.channel().table();
-        this.config = context.channel().config();
         this.log = context.log();
     }
 
     /** Commits the completion with the handler's writes. False if the claim is lost; the caller must then roll back. */
-    boolean complete(RowTransaction transaction, KeyBatch batch, Claim claim, RowDecision.RunHandler run)
-            throws SQLException {
+    boolean complete(RowTransaction transaction, KeyTurn turn, Claim claim) throws SQLException {
         transaction.whyNotReleased().ifPresent(cause -> sharing.exclude(claim, cause));
         boolean commitsApart =
                 context.scrubber().needsScrub(claim.request(), claim.name()) || transaction.mayHaveCallbacks();
-        boolean committed = commitsApart
-                ? completeThenCommit(transaction, batch, claim)
-                : completeWithCommit(transaction, batch, claim, defersFlush && !run.probe());
+        boolean committed =
+                commitsApart ? completeThenCommit(transaction, claim) : completeWithCommit(transaction, turn, claim);
         if (committed) {
-            onCompleted(batch, claim);
+            onCompleted(turn, claim);
         }
         return committed;
     }
 
-    /** Finishes the current row, whose completion has committed. */
-    void onCompleted(KeyBatch batch, Claim claim) {
+    /** Finishes the head, whose completion has committed. */
+    void onCompleted(KeyTurn turn, Claim claim) {
         log.completed(claim);
         context.pauses().breakers().onSuccess(claim);
-        done(batch, claim);
+        done(turn, claim);
     }
 
-    private boolean completeThenCommit(RowTransaction transaction, KeyBatch batch, Claim claim) throws SQLException {
+    private boolean completeThenCommit(RowTransaction transaction, Claim claim) throws SQLException {
         Connection connection = transaction.connection();
         if (!table.releaseAndComplete(connection, claim)) {
             return false;
         }
         context.scrubber().scrub(connection, claim);
         transaction.commit();
-        batch.onFlushedCommit(transaction);
         return true;
     }
 
-    /** Sends both in one round trip, and on the executor's own connection also the next claim. */
-    private boolean completeWithCommit(RowTransaction transaction, KeyBatch batch, Claim claim, boolean mayDefer)
-            throws SQLException {
-        Connection connection = transaction.connection();
-        RowTask next = mayDefer ? batch.chooseNext(other -> sharing.wants(other, batch.current())) : null;
-        if (next != null && !transaction.isManaged()) {
-            RowTable.Chained chained =
-                    table.completeAndClaim(connection, claim, next.record().row());
-            if (chained.isCommitted()) {
-                batch.onUnflushedCommit(chained.next() != null, chained.next());
-            }
-            return chained.isCommitted();
+    /** Sends both in one round trip, and on the executor's own connection also the worker's next claim. */
+    private boolean completeWithCommit(RowTransaction transaction, KeyTurn turn, Claim claim) throws SQLException {
+        RowTask successor = claimsWithCommit ? turn.takeSuccessor(sharing::wants) : null;
+        if (successor != null) {
+            Optional<Claim> next = table.completeAndClaim(
+                    transaction.connection(), claim, successor.record().row());
+            next.ifPresent(turn::onSuccessorClaimed);
+            return next.isPresent();
         }
-        // A manager's last commit confirms no earlier one, so it may as well wait for their flush.
-        boolean defers = next != null || (mayDefer && transaction.isManaged() && batch.isUnflushed());
-        if (!(defers
-                ? table.completeAndCommitUnflushed(connection, claim)
-                : table.completeAndCommit(connection, claim))) {
-            return false;
-        }
-        if (transaction.isManaged()) {
+        boolean committed = table.completeAndCommit(transaction.connection(), claim);
+        if (committed && transaction.isManaged()) {
             // Sends nothing, but ends the manager's transaction.
             transaction.commit();
         }
-        if (defers) {
-            batch.onUnflushedCommit(next != null, null);
-        } else {
-            batch.onFlushedCommit(transaction);
-        }
-        return true;
+        return committed;
     }
 
     /**
@@ -139,13 +121,13 @@ final class RowStamper {
      *
      * @return the decision to show to the run's interceptors
      */
-    RowDecision stamp(Connection connection, KeyBatch batch, Claim claim, RowDecision decision) throws SQLException {
+    RowDecision stamp(Connection connection, KeyTurn turn, Claim claim, RowDecision decision) throws SQLException {
         if (table instanceof CommandTable commands && commands.cancelIfRequested(connection, claim, decision)) {
-            alreadyDone(connection, batch, claim);
+            alreadyDone(connection, turn, claim);
             log.cancelled(claim, decision);
             return decision instanceof RowDecision.MarkDead dead ? asFailure(dead) : decision;
         }
-        carryOut(connection, batch, claim, decision);
+        carryOut(connection, turn, claim, decision);
         return decision;
     }
 
@@ -170,90 +152,90 @@ final class RowStamper {
         return new RowDecision.Wait(dead.attemptsUsed(), now, dead.errorDetails(), Outcome.FAILED);
     }
 
-    private void carryOut(Connection connection, KeyBatch batch, Claim claim, RowDecision decision)
-            throws SQLException {
-        DueRecord record = batch.current().record();
+    private void carryOut(Connection connection, KeyTurn turn, Claim claim, RowDecision decision) throws SQLException {
+        DueRecord record = turn.head().record();
         if (decision instanceof RowDecision.Report) {
-            report(connection, batch, claim);
+            report(connection, turn, claim);
             return;
         }
         if (decision instanceof RowDecision.Forward to) {
             connection.rollback();
-            reply(batch, ExecutorReply.forwarded(record, to.partition(), to.forwardedBy()));
+            reply(turn, ExecutorReply.forwarded(record, to.partition(), to.forwardedBy()));
             return;
         }
         ClaimedRow row = claim.requireRow();
-        boolean stopsKey = row.orderingKey() != null && config.haltsKey(row.name());
+        boolean stopsKey =
+                decision instanceof RowDecision.MarkDead && context.channel().stopsKey(claim);
         Stamp stamp = table.stamp(connection, claim, decision, stopsKey).orElseThrow(RowStamper::claimLost);
         if (decision instanceof RowDecision.MarkDead dead) {
             ExecutorReply reply = ExecutorReply.dead(record, row, stamp, dead.reason(), dead.errorDetails());
-            commit(connection, batch, stopsKey ? reply.withStopsKey() : reply, Map.of());
+            commit(connection, turn, stopsKey ? reply.withStopsKey() : reply, Map.of());
         } else {
             ExecutorReply reply = ExecutorReply.waiting(record, row, stamp, decision.errorDetails());
             if (decision instanceof RowDecision.Pause) {
                 reply = reply.withDueSince(
                         record.dueSince(context.channel().clock().millis(), row.lagMillis()));
             }
-            commitWaiting(connection, batch, claim, stamp.place(), reply);
+            commitWaiting(connection, turn, claim, stamp.place(), reply);
         }
         log.stamped(row, stamp, decision, stopsKey);
     }
 
     /** The queued rows of a waiting row's key are stamped as blocked in the same transaction. */
-    private void commitWaiting(Connection connection, KeyBatch batch, Claim claim, Place place, ExecutorReply reply)
+    private void commitWaiting(Connection connection, KeyTurn turn, Claim claim, Place place, ExecutorReply reply)
             throws SQLException {
         commit(
                 connection,
-                batch,
+                turn,
                 reply,
-                stampBlocked(connection, batch, claim, place.packed(), blockable(batch), claim.id()));
+                stampBlocked(connection, turn, claim, place.packed(), blockable(turn), claim.id()));
     }
 
-    private void report(Connection connection, KeyBatch batch, Claim claim) throws SQLException {
+    private void report(Connection connection, KeyTurn turn, Claim claim) throws SQLException {
         switch (claim.verdict()) {
             case BUSY, UNSEEN -> {
                 connection.rollback();
-                batch.backOff(claim.verdict() == Claim.Verdict.BUSY ? BackoffReason.BUSY : BackoffReason.UNSEEN);
+                turn.backOff(claim.verdict() == Claim.Verdict.BUSY ? BackoffReason.BUSY : BackoffReason.UNSEEN);
             }
-            case EARLY -> notDue(connection, batch, claim);
+            case EARLY -> notDue(connection, turn, claim);
             case GONE -> {
                 table.requireNoRowSecurity(connection);
                 connection.rollback();
-                log.rowGone(batch.current(), claim);
-                reply(batch, ExecutorReply.rowGone(batch.current().record(), claim));
+                log.rowGone(turn.head(), claim);
+                reply(turn, ExecutorReply.rowGone(turn.head().record(), claim));
             }
-            case SETTLED -> alreadyDone(connection, batch, claim);
-            case REPEAT, DEAD -> repeatReply(connection, batch, claim);
-            case BEHIND -> blocked(connection, batch, claim);
+            case SETTLED -> alreadyDone(connection, turn, claim);
+            case REPEAT, DEAD -> repeatReply(connection, turn, claim);
+            case BEHIND -> blocked(connection, turn, claim);
             case RUN, EXPIRED ->
                 throw new IllegalArgumentException(claim.verdict()
                         + " is a row state for which no outcome was chosen; this is a bug in the executor");
         }
     }
 
-    private void notDue(Connection connection, KeyBatch batch, Claim claim) throws SQLException {
+    private void notDue(Connection connection, KeyTurn turn, Claim claim) throws SQLException {
         if (claim.waitMillis() < MAX_LOCAL_WAIT.toMillis()) {
             connection.rollback();
-            batch.backOff(BackoffReason.EARLY, Math.max(1, claim.waitMillis()));
+            turn.backOff(BackoffReason.EARLY, Math.max(1, claim.waitMillis()));
         } else {
-            DueRecord record = batch.current().record();
-            rollback(connection, batch, ExecutorReply.early(record, claim.requireRow(), claim.waitMillis()));
+            DueRecord record = turn.head().record();
+            rollback(connection, turn, ExecutorReply.early(record, claim.requireRow(), claim.waitMillis()));
             log.count(claim.name(), Outcome.EARLY);
         }
     }
 
-    private void alreadyDone(Connection connection, KeyBatch batch, Claim claim) throws SQLException {
+    private void alreadyDone(Connection connection, KeyTurn turn, Claim claim) throws SQLException {
         // A row that was cancelled before its run still has its secrets.
         context.scrubber().scrub(connection, claim);
-        // Committing the row lock flushes another worker's asynchronous completion.
+        // Committing the row lock makes the completion durable. See RowTable.
         Commits.commit(connection);
         log.count(claim.name(), Outcome.SETTLED);
-        done(batch, claim);
+        done(turn, claim);
     }
 
     /** The row has a newer stamp, whose reply may have been lost. */
-    private void repeatReply(Connection connection, KeyBatch batch, Claim claim) throws SQLException {
-        DueRecord record = batch.current().record();
+    private void repeatReply(Connection connection, KeyTurn turn, Claim claim) throws SQLException {
+        DueRecord record = turn.head().record();
         ClaimedRow row = claim.requireRow();
         log.count(row.name(), Outcome.REPEATED);
         if (row.isDead()) {
@@ -263,46 +245,41 @@ final class RowStamper {
             ExecutorReply reply = table.stopsKey(connection, record.row()) ? dead.withStopsKey() : dead;
             Report report = new Report(reply, OptionalLong.of(System.nanoTime()), false);
             Commits.confirmLockedRow(connection);
-            batch.finish(batch.current(), report);
+            turn.finish(turn.head(), report);
         } else if (ExecutorReply.wasRescheduled(record, row)) {
             // The command was rescheduled, and the router has a later record of it.
             connection.rollback();
-            reply(batch, record.isFromLane() ? ExecutorReply.rescheduled(record) : null);
+            reply(turn, record.isFromLane() ? ExecutorReply.rescheduled(record) : null);
         } else {
             ExecutorReply reply = withKeyPolicy(ExecutorReply.fromStoredState(record, claim), row.name());
-            commitWaiting(connection, batch, claim, claim.place(), reply);
+            commitWaiting(connection, turn, claim, claim.place(), reply);
         }
     }
 
     /** An earlier row of the key waits, so this row and the queued ones wait too. */
-    private void blocked(Connection connection, KeyBatch batch, Claim claim) throws SQLException {
-        List<RowTask> queued = new ArrayList<>(List.of(batch.current()));
-        queued.addAll(blockable(batch));
+    private void blocked(Connection connection, KeyTurn turn, Claim claim) throws SQLException {
+        List<RowTask> queued = new ArrayList<>(List.of(turn.head()));
+        queued.addAll(blockable(turn));
         Map<RowTask, ExecutorReply> blocked =
-                stampBlocked(connection, batch, claim, claim.place().packed() - 1, queued, claim.blockerId());
-        if (blocked.containsKey(batch.current())) {
-            commit(connection, batch, null, blocked);
+                stampBlocked(connection, turn, claim, claim.place().packed() - 1, queued, claim.blockerId());
+        if (blocked.containsKey(turn.head())) {
+            commit(connection, turn, null, blocked);
         } else {
             // The row may have changed between two statements; the next claim finds out how.
             connection.commit();
-            batch.backOff(BackoffReason.BUSY);
+            turn.backOff(BackoffReason.BUSY);
         }
     }
 
     /** A row that the router has rejected does not wait. Its own claim stamps it dead, and may stop the later ones. */
-    private static List<RowTask> blockable(KeyBatch batch) {
-        return batch.following(MAX_BLOCKED).stream()
+    private static List<RowTask> blockable(KeyTurn turn) {
+        return turn.following(MAX_BLOCKED).stream()
                 .takeWhile(task -> !task.record().row().rejected())
                 .toList();
     }
 
     private Map<RowTask, ExecutorReply> stampBlocked(
-            Connection connection,
-            KeyBatch batch,
-            Claim claim,
-            long after,
-            List<RowTask> queued,
-            @Nullable UUID blocker)
+            Connection connection, KeyTurn turn, Claim claim, long after, List<RowTask> queued, @Nullable UUID blocker)
             throws SQLException {
         String key = claim.requireRow().orderingKey();
         if (key == null || queued.isEmpty()) {
@@ -310,9 +287,8 @@ final class RowStamper {
         }
         // A suspect's provisional failure has raised the row's revision above its record's. The claim has the new one.
         List<ClaimRequest> requests = queued.stream()
-                .map(task -> task == batch.current()
-                        ? claim.request()
-                        : task.record().row())
+                .map(task ->
+                        task == turn.head() ? claim.request() : task.record().row())
                 .toList();
         Map<UUID, Stamp> stamps = new HashMap<>();
         // After a failover two records of one row may both pass the fence. The later stamp counts.
@@ -329,38 +305,40 @@ final class RowStamper {
         return repliesByTask;
     }
 
-    /** @param reply for the current row; null if that is among the blocked rows */
+    /** @param reply for the head; null if that is among the blocked rows */
     private void commit(
-            Connection connection, KeyBatch batch, @Nullable ExecutorReply reply, Map<RowTask, ExecutorReply> blocked)
+            Connection connection, KeyTurn turn, @Nullable ExecutorReply reply, Map<RowTask, ExecutorReply> blocked)
             throws SQLException {
         OptionalLong asOf = OptionalLong.of(System.nanoTime());
         Commits.commit(connection);
         if (reply != null) {
-            batch.finish(batch.current(), new Report(reply, asOf, false));
+            turn.finish(turn.head(), new Report(reply, asOf, false));
         }
-        blocked.forEach((task, behind) -> batch.finish(task, new Report(behind, asOf, true)));
+        blocked.forEach((task, behind) -> turn.finish(task, new Report(behind, asOf, true)));
     }
 
-    private void rollback(Connection connection, KeyBatch batch, ExecutorReply reply) throws SQLException {
+    private void rollback(Connection connection, KeyTurn turn, ExecutorReply reply) throws SQLException {
         Report report = new Report(reply, OptionalLong.of(System.nanoTime()), false);
         connection.rollback();
-        batch.finish(batch.current(), report);
+        turn.finish(turn.head(), report);
     }
 
     /** When a lane overflows, the router must know whether a blocked row's dead letter would stop the key. */
     private ExecutorReply withKeyPolicy(ExecutorReply reply, String name) {
-        return reply.kind() == RecordKind.BEHIND && config.haltsKey(name) ? reply.withStopsKey() : reply;
+        return reply.kind() == RecordKind.BEHIND && context.channel().stopsKey(name, reply.headers())
+                ? reply.withStopsKey()
+                : reply;
     }
 
     /** The router awaits a reply only for a row that it dispatched from a lane. */
-    private void done(KeyBatch batch, Claim claim) {
-        DueRecord record = batch.current().record();
-        reply(batch, record.isFromLane() ? ExecutorReply.done(record, claim.requireRow()) : null);
+    private void done(KeyTurn turn, Claim claim) {
+        DueRecord record = turn.head().record();
+        reply(turn, record.isFromLane() ? ExecutorReply.done(record, claim.requireRow()) : null);
     }
 
-    /** Finishes the current row with a reply that never becomes outdated, or without a reply. */
-    private void reply(KeyBatch batch, @Nullable ExecutorReply reply) {
-        batch.finish(batch.current(), new Report(reply, OptionalLong.empty(), false));
+    /** Finishes the head with a reply that never becomes outdated, or without a reply. */
+    private void reply(KeyTurn turn, @Nullable ExecutorReply reply) {
+        turn.finish(turn.head(), new Report(reply, OptionalLong.empty(), false));
     }
 
     /** The claim holds the row lock, so this means a bug or a write that bypassed the SQL functions. */

@@ -64,116 +64,107 @@ public final class RowWorker {
         Admission admission = context.admit(queue.head());
         if (admission instanceof Permit permit) {
             try {
-                return sharing.run(queue, permit) ? Duration.ZERO : runBatch(queue, permit);
+                return sharing.run(queue, permit) ? Duration.ZERO : runAlone(queue, permit);
             } finally {
                 permit.release();
             }
         }
-        return admission instanceof Admission.Wait ? Duration.ZERO : runBatch(queue, admission);
+        return admission instanceof Admission.Wait ? Duration.ZERO : runAlone(queue, admission);
     }
 
     public void onDropped(List<RowTask> tasks) {
         claimer.refundAll(tasks);
     }
 
-    private Duration runBatch(KeyQueue queue, Admission admission) {
-        KeyBatch batch = new KeyBatch(queue, context, admission, new FlushGroup(context, watchdog));
+    private Duration runAlone(KeyQueue queue, Admission admission) {
+        KeyTurn turn = new KeyTurn(queue, context, admission);
         Transactions manager = context.channel().manager();
-        if (batch.isExternal()) {
-            runExternal(batch);
+        if (turn.isExternal()) {
+            runExternal(turn);
         } else if (manager == null) {
-            onPool(batch, connection -> runPooled(connection, batch));
+            onPool(turn, connection -> runPooled(connection, turn));
         } else {
-            do {
-                runManaged(manager, batch);
-            } while (batch.advance());
-            if (batch.isUnflushed()) {
-                onPool(batch, batch::flush);
-            }
+            runManaged(manager, turn);
         }
         // Last, because a reply may wait for Kafka, and must keep neither the permit nor a connection meanwhile.
-        batch.releasePermit();
-        batch.report();
-        return batch.delay();
+        turn.releasePermit();
+        turn.report();
+        return turn.delay();
     }
 
-    private void runExternal(KeyBatch batch) {
-        if (batch.state().phase() instanceof ClaimState.WithLease) {
-            onPool(batch, connection -> external.stamp(connection, batch));
+    private void runExternal(KeyTurn turn) {
+        if (turn.state().phase() instanceof ClaimState.WithLease) {
+            onPool(turn, connection -> external.stamp(connection, turn));
             return;
         }
-        onPool(batch, connection -> claimToRun(connection, batch));
+        onPool(turn, connection -> claimToRun(connection, turn));
         // After a backoff the commit of a lease is in doubt, so its handler must not run.
-        if (!(batch.state().phase() instanceof ClaimState.Leased leased)
-                || !batch.delay().isZero()) {
+        if (!(turn.state().phase() instanceof ClaimState.Leased leased)
+                || !turn.delay().isZero()) {
             return;
         }
         // Without a call, the stamp only returns the lease.
-        if (batch.mayRun()) {
-            external.call(batch.state(), batch::startRun);
+        if (turn.mayRun()) {
+            external.call(turn.state(), turn::startRun);
         }
         if (!leased.run().isJobLikelyRunning()) {
-            batch.releasePermit();
+            turn.releasePermit();
         }
-        onPool(batch, connection -> external.stamp(connection, batch));
+        onPool(turn, connection -> external.stamp(connection, turn));
         leased.run().awaitJob(watchdog);
     }
 
-    private void runPooled(Connection connection, KeyBatch batch) throws SQLException {
-        claimAndRun(connection, batch);
-        while (batch.advance()) {
-            try {
-                claimAndRun(connection, batch);
-            } catch (SQLException error) {
-                // Replies for the earlier rows are still sent.
-                connection.rollback();
-                backOff(batch, error);
-            }
+    private void runPooled(Connection connection, KeyTurn turn) throws SQLException {
+        runClaimed(connection, turn, claimer.claim(connection, turn));
+        for (Optional<Claim> next = turn.passOn(); next.isPresent(); next = turn.passOn()) {
+            runClaimed(connection, turn, claimer.decide(connection, turn, next.get()));
         }
-        batch.flush(connection);
     }
 
-    private void claimAndRun(Connection connection, KeyBatch batch) throws SQLException {
-        claimToRun(connection, batch)
-                .ifPresent(claimed -> chain.around(
-                        chain.describe(claimed.claim(), claimed.run().handler()),
-                        refusal -> step.run(RowTransaction.on(connection), batch, claimed, refusal)));
+    private void runClaimed(Connection connection, KeyTurn turn, Claimed claimed) throws SQLException {
+        if (isToRun(connection, turn, claimed)) {
+            chain.around(
+                    chain.describe(claimed.claim(), claimed.run().handler()),
+                    refusal -> step.run(RowTransaction.on(connection), turn, claimed, refusal));
+        }
     }
 
-    /** Returns the claim if a transactional handler is to run, and otherwise carries out the decision. */
-    private Optional<Claimed> claimToRun(Connection connection, KeyBatch batch) throws SQLException {
-        Claimed claimed = claimer.claim(connection, batch, batch.takeEarlyClaim());
+    private Optional<Claimed> claimToRun(Connection connection, KeyTurn turn) throws SQLException {
+        Claimed claimed = claimer.claim(connection, turn);
+        return isToRun(connection, turn, claimed) ? Optional.of(claimed) : Optional.empty();
+    }
+
+    /** Returns true if a transactional handler is to run, and otherwise carries out the decision. */
+    private boolean isToRun(Connection connection, KeyTurn turn, Claimed claimed) throws SQLException {
         Claim claim = claimed.claim();
         if (claimed.decision() instanceof RowDecision.Readmit) {
             connection.rollback();
         } else if (!(claimed.decision() instanceof RowDecision.RunHandler run)) {
-            stamper.stamp(connection, batch, claim, claimed.decision());
-        } else if ((run.handler() instanceof ExternalHandler) != batch.isExternal()) {
+            stamper.stamp(connection, turn, claim, claimed.decision());
+        } else if ((run.handler() instanceof ExternalHandler) != turn.isExternal()) {
             // The record has another name than its row, and so has reached the wrong kind of worker.
             connection.rollback();
-            batch.current().correctFlow(RowClaimer.flowOf(claim));
-        } else if (batch.isExternal()) {
-            external.lease(connection, batch, claim, run);
+            turn.head().correctFlow(RowClaimer.flowOf(claim));
+        } else if (turn.isExternal()) {
+            external.lease(connection, turn, claim, run);
         } else {
-            return Optional.of(claimed);
+            return true;
         }
-        return Optional.empty();
+        return false;
     }
 
-    private void runManaged(Transactions manager, KeyBatch batch) {
-        RowTask task = batch.current();
-        boolean isUsual = !task.hasAttachment() && !task.isSuspect() && batch.mayRun() && context.isKnownToRun(task);
+    private void runManaged(Transactions manager, KeyTurn turn) {
+        RowTask task = turn.head();
+        boolean isUsual = !task.hasAttachment() && !task.isSuspect() && turn.mayRun() && context.isKnownToRun(task);
         Optional<RunDetails> predicted = isUsual ? chain.predict(task.record()) : Optional.empty();
-        if (predicted.isPresent() && attempt(manager, batch, predicted.get(), false)) {
+        if (predicted.isPresent() && attempt(manager, turn, predicted.get(), false)) {
             return;
         }
         // The pool rolls this claim back.
-        Optional<RunDetails> read = queryPool(batch, connection -> {
-            batch.flush(connection);
-            return claimToRun(connection, batch).flatMap(this::describe);
-        });
-        if (read.isPresent() && !attempt(manager, batch, read.get(), true)) {
-            batch.backOff(BackoffReason.BUSY);
+        Optional<RunDetails> read =
+                queryPool(turn, connection -> claimToRun(connection, turn).flatMap(this::describe));
+        if (read.isPresent() && !attempt(manager, turn, read.get(), true)) {
+            turn.backOff(BackoffReason.BUSY);
         }
     }
 
@@ -182,24 +173,22 @@ public final class RowWorker {
      *
      * @param wasRead whether the executor's own connection has just seen the row
      */
-    private boolean attempt(Transactions manager, KeyBatch batch, RunDetails expected, boolean wasRead) {
+    private boolean attempt(Transactions manager, KeyTurn turn, RunDetails expected, boolean wasRead) {
         return !RunChain.SKIPPED.equals(chain.around(expected, refusal -> {
             if (refusal != null) {
-                return refuse(batch, expected, refusal);
+                return refuse(turn, expected, refusal);
             }
             try (RowTransaction transaction = begin(manager)) {
-                Optional<Claimed> claimed = claimer.claimManaged(transaction, batch, wasRead);
-                return claimed.isPresent()
-                        ? runIfExpected(transaction, batch, expected, claimed.get(), null)
-                        : RunChain.SKIPPED;
+                return runIfExpected(
+                        transaction, turn, expected, claimer.claimManaged(transaction, turn, wasRead), null);
             } catch (SQLException error) {
                 // The executor's own login may have the privilege that the application's lacks, so its checks would
                 // pass.
                 if (!concernsAllRows(error)
                         || HandlerErrorKind.missingGrant(error).isPresent()) {
-                    return refuse(batch, expected, HandlerOutcome.refused(error));
+                    return refuse(turn, expected, HandlerOutcome.refused(error));
                 }
-                backOff(batch, error);
+                backOff(turn, error);
                 return HandlerStep.LOST;
             }
         }));
@@ -221,23 +210,22 @@ public final class RowWorker {
         return chain.isEmpty() || HandlerErrorKind.concernsAllRows(error);
     }
 
-    private RowDecision refuse(KeyBatch batch, RunDetails expected, HandlerOutcome refusal) {
-        return queryPool(batch, connection -> {
-                    batch.flush(connection);
-                    Claimed claimed = claimer.claim(connection, batch, null);
-                    return Optional.of(runIfExpected(RowTransaction.on(connection), batch, expected, claimed, refusal));
+    private RowDecision refuse(KeyTurn turn, RunDetails expected, HandlerOutcome refusal) {
+        return queryPool(turn, connection -> {
+                    Claimed claimed = claimer.claim(connection, turn);
+                    return Optional.of(runIfExpected(RowTransaction.on(connection), turn, expected, claimed, refusal));
                 })
                 .orElse(HandlerStep.LOST);
     }
 
     private RowDecision runIfExpected(
             RowTransaction transaction,
-            KeyBatch batch,
+            KeyTurn turn,
             RunDetails expected,
             Claimed claimed,
             @Nullable HandlerOutcome refusal) {
         return describe(claimed).equals(Optional.of(expected))
-                ? step.run(transaction, batch, claimed, refusal)
+                ? step.run(transaction, turn, claimed, refusal)
                 : RunChain.SKIPPED;
     }
 
@@ -256,48 +244,46 @@ public final class RowWorker {
         Optional<T> run(Connection connection) throws SQLException;
     }
 
-    private void onPool(KeyBatch batch, PoolAction action) {
-        if (batch.isExternal()) {
+    private void onPool(KeyTurn turn, PoolAction action) {
+        if (turn.isExternal()) {
             externalConnections.acquireUninterruptibly();
         }
         try {
-            var unused = queryPool(batch, connection -> {
+            var unused = queryPool(turn, connection -> {
                 action.run(connection);
                 return Optional.empty();
             });
         } finally {
-            if (batch.isExternal()) {
+            if (turn.isExternal()) {
                 externalConnections.release();
             }
         }
     }
 
-    /** After an error of the database, forgets what may not be durable, backs off, and returns empty. */
-    private <T> Optional<T> queryPool(KeyBatch batch, PoolQuery<T> query) {
+    /** After an error of the database, backs off and returns empty. */
+    private <T> Optional<T> queryPool(KeyTurn turn, PoolQuery<T> query) {
         Connection connection;
         try {
             connection = context.pool().getConnection();
         } catch (SQLException error) {
             context.database().markDown(error);
-            batch.discardUnreported();
-            batch.backOff(BackoffReason.LOST);
+            turn.backOff(BackoffReason.LOST);
             return Optional.empty();
         }
         try (connection) {
             return query.run(connection);
         } catch (SQLException error) {
-            batch.discardUnreported();
-            backOff(batch, error);
+            backOff(turn, error);
             return Optional.empty();
         }
     }
 
     /** A claim, a stamp or a commit has failed. That uses no attempt. */
-    private void backOff(KeyBatch batch, SQLException error) {
+    private void backOff(KeyTurn turn, SQLException error) {
         boolean conflict = HandlerErrorKind.of(error) == HandlerErrorKind.CONFLICT;
         if (!conflict) {
-            context.database().onSqlError(batch.current(), error);
+            context.database().onSqlError(turn.head(), error);
         }
-        batch.backOff(conflict ? BackoffReason.CONFLICT : BackoffReason.LOST);
+        turn.backOff(conflict ? BackoffReason.CONFLICT : BackoffReason.LOST);
     }
 }

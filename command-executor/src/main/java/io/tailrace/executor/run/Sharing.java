@@ -69,10 +69,9 @@ final class Sharing {
         return tasks.size() > 1;
     }
 
-    /** Whether a row is better left to a shared transaction than run after the current one. Rows that differ would get none. */
-    boolean wants(RowTask task, RowTask current) {
-        Optional<Group> group = task.mayShareTransaction() && !task.isFromLane() ? groupOf(task) : Optional.empty();
-        return group.isPresent() && groupOf(current).map(group.get()::equals).orElse(true);
+    /** Whether a row is better left to a shared transaction than claimed alone. */
+    boolean wants(RowTask task) {
+        return task.mayShareTransaction() && !task.isFromLane() && groupOf(task).isPresent();
     }
 
     private boolean isEligible(RowTask task) {

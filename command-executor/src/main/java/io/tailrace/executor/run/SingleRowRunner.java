@@ -127,7 +127,7 @@ public record SingleRowRunner(Channel channel, HandlerInvoker invoker, CommitAct
                         wait.attemptsUsed(), toDelay(wait.retryTime()), wait.errorDetails(), wait.outcome())
                 : result.decision;
         if (result.isUnsuccessful()) {
-            channel.table().stamp(connection, claim, decision, channel.config().haltsKey(claim.name()));
+            channel.table().stamp(connection, claim, decision, channel.stopsKey(claim));
         }
     }
 

@@ -28,7 +28,7 @@ public record WorkerContext(
         Channel channel,
         HikariDataSource pool,
         @Nullable PeerDiscovery peers,
-        RawPayloadLoader payloads,
+        PayloadLoader payloads,
         RowScrubber scrubber,
         DatabaseMonitor database,
         PauseManager pauses,

@@ -16,7 +16,7 @@
  *
  * has an external handler              ExternalRunner         [claim, lease]  run  [end lease, stamp]
  *
- * is any other                         KeyBatch, HandlerStep  [claim A, run, stamp] [claim B, run, stamp] flush
+ * is any other                         HandlerStep            [claim, run, stamp]
  * </pre>
  *
  * <p>Outside the queues, {@link SingleRowRunner} runs one row in its caller's transaction, for the fast path and for tests.

@@ -2,32 +2,29 @@ package io.tailrace.executor.claim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.record.Place;
 import io.tailrace.executor.claim.Claim.Verdict;
 import io.tailrace.postgres.Sql;
 import io.tailrace.schema.Scope;
+import io.tailrace.testkit.AbsentStandby;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import java.lang.reflect.Proxy;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
-import java.util.List;
-import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.concurrent.FutureTask;
-import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.postgresql.PGConnection;
 
-/** Tests the commit that does not wait for the WAL flush and carries the next claim, and the flush that confirms it. */
+/** Tests the commit that carries the next claim. */
 @RealParts
 class ChainedCommitTest {
 
@@ -48,95 +45,34 @@ class ChainedCommitTest {
     }
 
     @Test
-    void flushMissesCommitThatCrashHasUndone(Stack stack) throws Exception {
-        ClaimRequest flushed = insert(stack, "a");
-        ClaimRequest next = insert(stack, "b");
-        try (Connection connection = ClaimDatabase.open(stack)) {
-            table.completeAndClaim(connection, table.claim(connection, flushed), next);
-            connection.rollback();
-            assertThat(table.flush(connection, List.of(flushed.id()))).isTrue();
-        }
-
-        // The WAL writer may happen to wake before the crash.
-        ClaimRequest undone;
-        do {
-            undone = insert(stack, "c");
-            try (Connection connection = ClaimDatabase.open(stack)) {
-                table.completeAndClaim(connection, table.claim(connection, undone), next);
-                stack.postgres().stopImmediate();
-            }
-            stack.postgres().start();
-        } while (isCompleted(stack, undone));
-
-        try (Connection connection = ClaimDatabase.open(stack)) {
-            assertThat(table.flush(connection, List.of(flushed.id()))).isTrue();
-            assertThat(table.flush(connection, List.of(undone.id(), flushed.id())))
-                    .isFalse();
-        }
-    }
-
-    /** A transaction that has locked no row would commit without any flush. */
-    @Test
-    void flushDoesNotConfirmLockedRow(Stack stack) throws Exception {
-        ClaimRequest row = insert(stack, "a");
-        try (Connection connection = ClaimDatabase.open(stack);
-                Connection other = ClaimDatabase.open(stack)) {
-            table.completeAndCommit(connection, table.claim(connection, row));
-            Sql.run(other, "SELECT tailrace.cancel_command(?)", row.id());
-
-            assertThat(table.flush(connection, List.of(row.id()))).isFalse();
-        }
-    }
-
-    @Test
-    void lastCommitFlushesAlthoughItsHandlerTurnsThatOff(Stack stack) throws Exception {
+    void commitIsFlushedAlthoughItsHandlerTurnsThatOff(Stack stack) throws Exception {
         ClaimRequest first = insert(stack, "a");
-        ClaimRequest last = insert(stack, null);
+        ClaimRequest next = insert(stack, null);
         try (Connection connection = ClaimDatabase.open(stack)) {
-            Claim claim =
-                    Objects.requireNonNull(table.completeAndClaim(connection, table.claim(connection, first), last)
-                            .next());
+            Claim claim = table.claim(connection, first);
             Sql.run(connection, "SET LOCAL synchronous_commit = off");
             String written = text(connection, "SELECT pg_current_wal_insert_lsn()");
 
-            assertThat(table.completeAndCommit(connection, claim)).isTrue();
+            assertThat(table.completeAndClaim(connection, claim, next)).isPresent();
 
-            assertThat(Sql.isTrue(connection, "SELECT pg_current_wal_flush_lsn() >= ?::pg_lsn", written))
+            assertThat(Sql.isTrue(connection, "SELECT pg_current_wal_flush_lsn() > ?::pg_lsn", written))
                     .isTrue();
         }
     }
 
     @Test
-    void flushWaitsForSynchronousStandby(Stack stack) throws Exception {
-        ClaimRequest row = insert(stack, "a");
+    void commitIsInDoubtIfItsWaitForTheStandbyIsCancelled(Stack stack) throws Exception {
+        ClaimRequest first = insert(stack, "a");
         ClaimRequest next = insert(stack, "b");
-        try (Connection connection = ClaimDatabase.open(stack);
-                Connection watch = stack.connect()) {
-            table.completeAndClaim(connection, table.claim(connection, row), next);
-            connection.rollback();
-            AtomicBoolean isOver = new AtomicBoolean();
-            FutureTask<Boolean> flushes = new FutureTask<>(() -> {
-                // The server applies the setting a moment after the reload.
-                while (table.flush(connection, List.of(row.id()))) {
-                    if (isOver.get()) {
-                        return true;
-                    }
-                }
-                return false;
-            });
-            try {
-                stack.execute("ALTER SYSTEM SET synchronous_standby_names = 'away'", "SELECT pg_reload_conf()");
-                new Thread(flushes).start();
-                await().atMost(TIMEOUT)
-                        .until(
-                                () -> Sql.isTrue(
-                                        watch,
-                                        "SELECT true FROM pg_stat_activity WHERE wait_event = 'SyncRep' AND datname = current_database()"));
-            } finally {
-                isOver.set(true);
-                stack.execute("ALTER SYSTEM RESET synchronous_standby_names", "SELECT pg_reload_conf()");
-            }
-            assertThat(flushes.get()).isTrue();
+        try (AbsentStandby standby = new AbsentStandby(stack);
+                Connection connection = ClaimDatabase.open(stack)) {
+            FutureTask<?> commit =
+                    new FutureTask<>(() -> table.completeAndClaim(connection, table.claim(connection, first), next));
+            new Thread(commit).start();
+
+            standby.endWait("tailrace.internal_command", "pg_cancel_backend");
+
+            assertThat(commit).failsWithin(TIMEOUT).withThrowableThat().withMessageContaining("standby");
         }
     }
 
@@ -153,8 +89,9 @@ class ChainedCommitTest {
             connection.rollback();
 
             stack.execute("ALTER FUNCTION tailrace.claim_command RENAME TO gone");
-            assertThat(table.completeAndClaim(connection, table.claim(connection, first), second.withRevision(1)))
-                    .isEqualTo(new RowTable.Chained(true, null));
+            assertThatThrownBy(() ->
+                            table.completeAndClaim(connection, table.claim(connection, first), second.withRevision(1)))
+                    .hasFieldOrPropertyWithValue("SQLState", "08007");
             assertThat(isCompleted(stack, first)).isTrue();
         }
     }
@@ -175,50 +112,13 @@ class ChainedCommitTest {
                             ? self
                             : method.invoke(driver, arguments));
 
-            Claim next = Objects.requireNonNull(table.completeAndClaim(pooled, table.claim(pooled, first), second)
-                    .next());
+            Claim next = table.completeAndClaim(pooled, table.claim(pooled, first), second)
+                    .orElseThrow();
 
             assertThat(next.verdict()).isEqualTo(Verdict.RUN);
             assertThat(text(driver, "SHOW lock_timeout")).isEqualTo("0");
             assertThat(table.completeAndCommit(pooled, next)).isTrue();
         }
-    }
-
-    /** Old row versions and their index entries cannot be removed then. Calling a function would fail here. */
-    @Test
-    void hotKeyCostsTheSameWhileOldSnapshotIsHeld(Stack stack) throws Exception {
-        stack.execute(
-                "INSERT INTO tailrace.internal_command (command_name, ordering_key, max_attempts, dedup_key)"
-                        + " SELECT 'ship', 'hot', 2, n FROM generate_series(1, 300) n",
-                "ALTER FUNCTION tailrace.claim_command RENAME TO gone",
-                "ALTER FUNCTION tailrace.complete_command RENAME TO gone_too");
-        try (Connection old = ClaimDatabase.open(stack);
-                Connection connection = ClaimDatabase.open(stack)) {
-            Sql.run(old, "SET TRANSACTION ISOLATION LEVEL REPEATABLE READ; SELECT 1");
-            List<ClaimRequest> rows = Sql.list(
-                    connection,
-                    "SELECT id FROM tailrace.internal_command",
-                    row -> request(row.getObject(1, UUID.class), "hot"));
-            long before = tuplesRead(connection);
-
-            Claim claim = table.claim(connection, rows.get(0));
-            for (ClaimRequest next : rows.subList(1, rows.size())) {
-                claim = Objects.requireNonNull(
-                        table.completeAndClaim(connection, claim, next).next());
-            }
-
-            assertThat(claim.requireRow().progress().maxAttempts()).hasValue(2);
-            assertThat(tuplesRead(connection) - before).isLessThan(4L * rows.size());
-        }
-    }
-
-    private static long tuplesRead(Connection connection) throws SQLException {
-        Sql.run(connection, "SELECT pg_stat_force_next_flush()");
-        connection.commit();
-        return Long.parseLong(
-                text(
-                        connection,
-                        "SELECT (SELECT sum(idx_tup_read) FROM pg_stat_user_indexes) + (SELECT sum(seq_tup_read) FROM pg_stat_user_tables)"));
     }
 
     private static String text(Connection connection, String sql) throws SQLException {

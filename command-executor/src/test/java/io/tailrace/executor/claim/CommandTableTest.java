@@ -7,6 +7,7 @@ import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.record.Place;
 import io.tailrace.contract.record.Reason;
 import io.tailrace.executor.claim.Claim.Verdict;
+import io.tailrace.postgres.Sql;
 import io.tailrace.schema.Scope;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
@@ -224,10 +225,10 @@ class CommandTableTest {
         try (Connection connection = ClaimDatabase.open(stack);
                 Connection other = ClaimDatabase.open(stack)) {
             Claim claim = table.claim(connection, request(id, null, 1, 0));
-            assertThat(table.completeAndClaim(connection, claim, request(insert(stack, null), null, 2, 0))
-                            .isCommitted())
-                    .isTrue();
-            assertThat(queryText(connection, "SHOW synchronous_commit")).isEqualTo("on");
+            // As an executor of release 0.7 commits in a backlog.
+            assertThat(table.releaseAndComplete(connection, claim)).isTrue();
+            Sql.run(connection, "SET LOCAL synchronous_commit = off");
+            connection.commit();
             String written = queryText(connection, "SELECT pg_current_wal_insert_lsn()");
             connection.rollback();
             assertThat(claim(other, id, null, 1, 0)).isEqualTo(Verdict.SETTLED);

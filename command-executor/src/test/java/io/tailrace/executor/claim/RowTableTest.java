@@ -15,8 +15,8 @@ import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
-import java.util.Objects;
 import java.util.Properties;
 import java.util.UUID;
 import java.util.stream.IntStream;
@@ -106,7 +106,7 @@ class RowTableTest {
             List<ClaimRequest> rows = kind.due(admin, "a", "a", "", "b", "b", "", "b", "c", "c", "");
 
             assertThat(roundTrips(() -> runChain(table, rows.subList(0, 5)))).isEqualTo(1 + 5);
-            assertThat(roundTrips(() -> runManaged(table, rows.subList(5, 7)))).isEqualTo(2 * 2 + 1);
+            assertThat(roundTrips(() -> runManaged(table, rows.subList(5, 7)))).isEqualTo(2 * 2);
             assertThat(roundTrips(() -> runShared(table, rows.subList(7, 10)))).isEqualTo(3);
             assertThat(kind.completed(admin)).containsAll(RowKind.ids(rows));
         }
@@ -159,28 +159,56 @@ class RowTableTest {
         assertThat(shared.complete(take(shared, rows))).isTrue();
         assertThat(hasUsualPlanner()).isTrue();
         worker.commit();
-        assertThat(table.flush(worker, RowKind.ids(rows))).isTrue();
 
         assertThat(scans(kind, "seq_scan")).isEqualTo(before);
     }
 
     @ParameterizedTest
     @EnumSource
-    void managedClaimAppliesSettingsAndNeedsCompletedPredecessor(RowKind kind) throws SQLException {
-        RowTable table = kind.table();
-        List<ClaimRequest> rows = kind.due(admin, "a", "a");
+    void managedClaimAppliesSettings(RowKind kind) throws SQLException {
+        ClaimRequest row = kind.due(admin, "a").get(0);
         Sql.run(worker, "SET default_transaction_isolation = serializable; COMMIT");
 
-        for (ClaimRequest second : List.of(rows.get(1), rows.get(1).withRevision(1))) {
-            assertThat(table.openAndClaim(worker, second, rows.get(0).id())).isEmpty();
-            worker.rollback();
-        }
-        table.completeAndCommitUnflushed(other, table.claim(other, rows.get(0)));
-
-        assertThat(table.openAndClaim(worker, rows.get(1), rows.get(0).id()).map(Claim::verdict))
-                .hasValue(Verdict.RUN);
+        assertThat(kind.table().openAndClaim(worker, row).verdict()).isEqualTo(Verdict.RUN);
         assertThat(Sql.isTrue(worker, "SELECT current_setting('transaction_isolation') = 'read committed'"))
                 .isTrue();
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void commitIsFlushedAlthoughItsHandlerTurnsThatOff(RowKind kind) throws SQLException {
+        RowTable table = kind.table();
+        Claim claim = table.claim(worker, kind.due(admin, "a").get(0));
+        Sql.run(worker, "SET LOCAL synchronous_commit = off");
+        String written = Sql.one(worker, "SELECT pg_current_wal_insert_lsn()", row -> row.getString(1));
+
+        assertThat(table.completeAndCommit(worker, claim)).isTrue();
+
+        assertThat(Sql.isTrue(worker, "SELECT pg_current_wal_flush_lsn() > ?::pg_lsn", written))
+                .isTrue();
+    }
+
+    /** Old row versions and their index entries cannot be removed then. */
+    @Test
+    void hotKeyCostsTheSameWhileOldSnapshotIsHeld() throws SQLException {
+        List<ClaimRequest> rows =
+                RowKind.COMMAND.due(admin, Collections.nCopies(300, "hot").toArray(String[]::new));
+        Sql.run(admin, "UPDATE tailrace.internal_command SET dedup_key = id");
+        Sql.run(admin, "VACUUM tailrace.internal_command");
+        Sql.run(other, "SET TRANSACTION ISOLATION LEVEL REPEATABLE READ; SELECT 1");
+        long before = tuplesRead();
+
+        runChain(RowKind.COMMAND.table(), rows);
+
+        assertThat(tuplesRead() - before).isLessThan(4L * rows.size());
+    }
+
+    private long tuplesRead() throws SQLException {
+        Sql.run(worker, "SELECT pg_stat_force_next_flush()");
+        worker.commit();
+        return number(
+                worker,
+                "SELECT (SELECT sum(idx_tup_read) FROM pg_stat_user_indexes) + (SELECT sum(seq_tup_read) FROM pg_stat_user_tables)");
     }
 
     @ParameterizedTest
@@ -263,20 +291,16 @@ class RowTableTest {
     private void runChain(RowTable table, List<ClaimRequest> rows) throws SQLException {
         Claim claim = table.claim(worker, rows.get(0));
         for (ClaimRequest next : rows.subList(1, rows.size())) {
-            claim = Objects.requireNonNull(
-                    table.completeAndClaim(worker, claim, next).next());
+            claim = table.completeAndClaim(worker, claim, next).orElseThrow();
         }
         assertThat(table.completeAndCommit(worker, claim)).isTrue();
     }
 
     private void runManaged(RowTable table, List<ClaimRequest> rows) throws SQLException {
-        for (int i = 0; i < rows.size(); i++) {
-            Claim claim = table.openAndClaim(
-                            worker, rows.get(i), i == 0 ? null : rows.get(i - 1).id())
-                    .orElseThrow();
-            assertThat(table.completeAndCommitUnflushed(worker, claim)).isTrue();
+        for (ClaimRequest row : rows) {
+            assertThat(table.completeAndCommit(worker, table.openAndClaim(worker, row)))
+                    .isTrue();
         }
-        assertThat(table.flush(worker, RowKind.ids(rows))).isTrue();
     }
 
     private void runShared(RowTable table, List<ClaimRequest> rows) throws SQLException {

@@ -3,7 +3,6 @@ package io.tailrace.executor.inbound;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tailrace.testkit.MetricsReference;
-import io.tailrace.testkit.ReleasedSurface;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
@@ -16,7 +15,5 @@ class MetricNamesTest {
         new InboundStatus(registry, "billing", Map.of("orders", "shop")).standBy();
 
         MetricsReference.assertListed("Receiver", registry);
-        ReleasedSurface.of("metrics", "tailrace_inbound_[a-z_]+")
-                .assertCompatible(MetricsReference.withLabels(registry));
     }
 }

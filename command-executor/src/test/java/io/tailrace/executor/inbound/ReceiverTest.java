@@ -3,6 +3,7 @@ package io.tailrace.executor.inbound;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.tailrace.executor.CommitLevels;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import io.tailrace.testkit.TestSeed;
@@ -91,6 +92,22 @@ class ReceiverTest {
             billing.awaitCount("stored", 4);
             billing.awaitCount("unreadable", 2);
             assertThat(billing.query("SELECT count(*) FROM tailrace.outbox")).containsExactly("6");
+        }
+    }
+
+    @Test
+    void commitsWithTheServersLevel(Stack stack) throws Exception {
+        try (ReceiverFixture billing = new ReceiverFixture(stack, Map.of(), "orders")) {
+            stack.createTopic("orders", 1);
+            billing.joinAsRouter("orders", true);
+            CommitLevels.record(stack);
+            billing.send("orders", 0, 1);
+            billing.send("orders", 0, 2);
+
+            billing.start();
+
+            billing.awaitStored(1, 2);
+            assertThat(CommitLevels.recorded(stack)).containsExactly("on");
         }
     }
 

@@ -10,7 +10,6 @@ import io.tailrace.executor.endpoint.Endpoints;
 import io.tailrace.executor.metrics.ExecutorMetrics.BackoffReason;
 import io.tailrace.executor.metrics.ExecutorMetrics.Outcome;
 import io.tailrace.testkit.MetricsReference;
-import io.tailrace.testkit.ReleasedSurface;
 import java.net.URI;
 import java.time.Duration;
 import java.util.Map;
@@ -20,9 +19,6 @@ import org.junit.jupiter.api.Test;
 
 /** Tests the executor's metrics and checks their names against the reference documentation. */
 class MetricNamesTest {
-
-    private static final String NAMES = "tailrace_executor_(?!endpoint_)[a-z_]+";
-    private static final String ENDPOINT_NAMES = "tailrace_executor_endpoint_[a-z_]+";
 
     /** An event pattern can match any number of names. */
     @Test
@@ -90,7 +86,6 @@ class MetricNamesTest {
                 registry, "shop", new Endpoints().of(URI.create("HTTPS://Shop.invalid/secret?token=1")));
 
         MetricsReference.assertListed("Endpoints", registry);
-        ReleasedSurface.of("metrics", ENDPOINT_NAMES).assertCompatible(MetricsReference.withLabels(registry));
         assertThat(registry.getMeters())
                 .extracting(meter -> meter.getId().getTag("endpoint"))
                 .containsOnly("https://shop.invalid:443");
@@ -123,6 +118,5 @@ class MetricNamesTest {
         new HandlerMetrics(registry, "shop", "billing").recordFastPath(Outcome.COMPLETED);
 
         MetricsReference.assertListed("Executor", registry);
-        ReleasedSurface.of("metrics", NAMES).assertCompatible(MetricsReference.withLabels(registry));
     }
 }

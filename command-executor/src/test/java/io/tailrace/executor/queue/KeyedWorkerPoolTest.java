@@ -6,7 +6,6 @@ import static org.awaitility.Awaitility.await;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.BlockingQueue;
@@ -102,37 +101,30 @@ class KeyedWorkerPoolTest {
         }
     }
 
+    /** The first row passes on, and the second returns as after a failed commit. */
     @Test
-    void heldKeyGetsNoTurnUntilItIsLetGo() throws Exception {
+    void successorRunsNextWhetherOrNotTheWorkerPassesOn() throws Exception {
         BlockingQueue<Long> turns = new LinkedBlockingQueue<>();
-        CompletableFuture<KeyQueue> held = new CompletableFuture<>();
         try (KeyedWorkerPool queues = new KeyedWorkerPool(WorkerCounts.of(1, false), name -> false)) {
             PartitionAssignment partition = SimulatedWorkers.partition(0);
-            queues.submit(partition, List.of(row(partition, 1), row(partition, 2), row(partition, 3)));
+            queues.submit(
+                    partition, List.of(row(partition, 1), row(partition, 2), row(partition, 3), row(partition, 4)));
             queues.start(
                     first -> {
-                        KeyQueue queue = first;
-                        if (held.complete(first)) {
-                            // Neither a refused nor a cancelled reservation changes the order.
-                            first.worker().reserveNext(task -> task.record().offset() == 3);
-                            first.worker().cancelReservation();
-                            first.worker().reserveNext(any -> true);
-                            first.worker().cancelReservation();
-                            first.worker().reserveNext(any -> true);
-                            queue = Objects.requireNonNull(first.worker().passOn());
+                        first.head().finish();
+                        turns.add(first.head().record().offset());
+                        if (first.head().record().offset() == 1) {
+                            first.worker().takeSuccessor(any -> true);
+                            KeyQueue second = first.worker().passOn();
+                            turns.add(second.head().record().offset());
+                            second.worker().takeSuccessor(any -> true);
                         }
-                        turns.add(queue.head().record().offset());
-                        queue.head().finish();
                         return Duration.ZERO;
                     },
                     dropped -> {});
-            assertThat(List.of(turns.take(), turns.take())).containsExactly(2L, 3L);
-            queues.submit(partition, List.of(row(partition, 4)));
-            assertThat(turns.take()).isEqualTo(4);
 
-            held.get().letGo();
-
-            assertThat(turns.take()).as("its row is unfinished").isEqualTo(1);
+            assertThat(List.of(turns.take(), turns.take(), turns.take(), turns.take(), turns.take()))
+                    .containsExactly(1L, 2L, 3L, 2L, 4L);
         }
     }
 

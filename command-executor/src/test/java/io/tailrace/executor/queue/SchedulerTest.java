@@ -148,9 +148,19 @@ class SchedulerTest {
         workers.scheduler.lend(50, lent::add);
 
         assertThat(lent).isEmpty();
-        assertThat(workers.scheduler.reserveAfter(turn, any -> true)).isNull();
+        assertThat(workers.scheduler.startSuccessor(turn, any -> true, 0)).isNull();
         workers.scheduler.hold(Set.of(), 0);
-        assertThat(workers.scheduler.reserveAfter(turn, any -> true)).isNotNull();
+        assertThat(workers.scheduler.startSuccessor(turn, any -> true, 0)).isNotNull();
+        assertThat(workers.scheduler.running()).isOne();
+    }
+
+    @Test
+    void keyWithFurtherRowsDoesNotLoseItsWorkerToAnotherFlow() {
+        workers.add(new Flow("ship", "small"), 1, 2, 1);
+        ReadyKeys.Turn turn = Objects.requireNonNull(workers.scheduler.next(0));
+        workers.add(NOISY, 20, 1, 1);
+
+        assertThat(workers.scheduler.startSuccessor(turn, any -> true, 0)).isNull();
     }
 
     @Test

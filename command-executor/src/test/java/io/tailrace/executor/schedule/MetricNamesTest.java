@@ -2,7 +2,6 @@ package io.tailrace.executor.schedule;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tailrace.testkit.MetricsReference;
-import io.tailrace.testkit.ReleasedSurface;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
@@ -15,7 +14,5 @@ class MetricNamesTest {
         new ScheduleMetrics(registry, "shop").update(Map.of("report", new ScheduleTable.Measure(false, 0, 0)));
 
         MetricsReference.assertListed("Schedules", registry);
-        ReleasedSurface.of("metrics", "tailrace_schedule_[a-z_]+")
-                .assertCompatible(MetricsReference.withLabels(registry));
     }
 }

@@ -33,7 +33,6 @@ public final class BrokerTestConfigs {
                 new RouterConfig(
                         new RoutesConfig(RoutesConfig.Default.NONE, List.of()),
                         RetryPolicy.EVENTS,
-                        RouterConfig.Guarantee.EXACTLY_ONCE,
                         Duration.ofMillis(20),
                         1,
                         Path.of("unused"),

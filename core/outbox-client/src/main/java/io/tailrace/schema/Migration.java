@@ -28,7 +28,7 @@ record Migration(Kind kind, int version, String description, Scope part, List<St
     }
 
     /** Rises with every change to a repeatable file. A build never replaces a file that was applied with a higher revision. */
-    static final int REVISION = 10;
+    static final int REVISION = 11;
 
     private static final Migration INBOX = versioned(1, "inbox", Scope.INBOX, "delivery");
 

@@ -164,7 +164,8 @@ BEGIN
         row_failed_ms := ${schema}.millis(c.failed_at);
         row_reason := c.reason;
         row_error := c.last_error;
-        wait_ms := ${schema}.millis_until(greatest(c.run_at, c.not_before));
+        -- A command that was due at its insert stays due if the server's clock is set back.
+        wait_ms := ${schema}.millis_until(greatest(CASE WHEN c.run_at > c.created_at THEN c.run_at END, c.not_before));
     END IF;
     IF c.turn > p_turn THEN
         verdict := 'REPEAT';

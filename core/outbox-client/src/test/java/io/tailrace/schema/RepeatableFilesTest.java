@@ -26,7 +26,8 @@ class RepeatableFilesTest {
             "ebda943db86a",
             "e4f08848f03b",
             "0162ceeb3f9b",
-            "61853cbff7a1");
+            "61853cbff7a1",
+            "f19fc051dc42");
 
     @Test
     void changedFileRequiresNewRevision() {

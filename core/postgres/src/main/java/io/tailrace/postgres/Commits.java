@@ -14,7 +14,8 @@ import org.postgresql.util.ServerErrorMessage;
  */
 public final class Commits {
 
-    private static final String RESOLUTION_UNKNOWN = "08007";
+    /** The SQLSTATE of a commit that is in doubt. */
+    public static final String RESOLUTION_UNKNOWN = "08007";
 
     /** The warning has no SQLSTATE of its own, and its text is translated. */
     private static final String WAITING_ROUTINE = "SyncRepWaitForLSN";

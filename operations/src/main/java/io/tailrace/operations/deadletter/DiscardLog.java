@@ -9,8 +9,14 @@ import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.name.OperationsKey;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Reason;
+import io.tailrace.operations.ExpiryRecord;
 import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
@@ -48,6 +54,24 @@ public final class DiscardLog {
     /** @param headers of the row, with its whole {@code tailrace-seq} */
     public boolean contains(String rowId, Headers headers) {
         return rowIds.contains(rowId) || letterIds.contains(DeadLetterIds.of(channel, rowId, headers));
+    }
+
+    /** @param headers those of {@link #headersOf}, or none in the record of an older release */
+    public record Expiry(String channel, Headers headers, Instant at) {}
+
+    /** Returns the dead letters of all channels that have expired, by row id. */
+    public static Map<String, List<Expiry>> readExpiries(TailraceConfig config, Duration timeout) {
+        Map<String, List<Expiry>> expiries = new HashMap<>();
+        new CompactedTopicReader(config.kafka(), config.topicNames().operations())
+                .scan(partition -> true, timeout, record -> {
+                    if (ExpiryRecord.matches(record)) {
+                        String[] key = Bytes.of(record.key()).utf8().split("/", -1);
+                        Headers headers = KafkaHeaders.fromKafka(record.headers());
+                        expiries.computeIfAbsent(DeadLetterIds.rowId(key[2]), any -> new ArrayList<>())
+                                .add(new Expiry(key[1], headers, Instant.ofEpochMilli(record.timestamp())));
+                    }
+                });
+        return expiries;
     }
 
     /** The headers of a dead letter's record. */

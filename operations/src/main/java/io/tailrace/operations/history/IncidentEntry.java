@@ -66,6 +66,8 @@ public record IncidentEntry(Reporter reporter, Incident incident, boolean ongoin
                     case FAILING -> name() + failure(detail);
                     case DEAD_LETTERS -> name() + " got dead letters: " + detail;
                     case RULES -> part() + " had rules with the digest " + detail;
+                    case AWAITS_SOURCE ->
+                        "Scheduled commands " + (ongoing ? "wait" : "waited") + " for the engine of " + detail;
                 });
     }
 

@@ -7,6 +7,7 @@ import io.tailrace.broker.read.CompactedTopicReader;
 import io.tailrace.broker.store.StoredRow;
 import io.tailrace.broker.store.StoredRowPrefix;
 import io.tailrace.broker.topic.OperationsTopic;
+import io.tailrace.broker.topic.RecordedDeadLetterPolicies;
 import io.tailrace.broker.topic.RecordedSubscriptions;
 import io.tailrace.broker.topic.TopicCatalog;
 import io.tailrace.broker.topic.TopicDefaults;
@@ -287,5 +288,6 @@ public final class SubscriptionRenamer {
         if (old != null && !all.containsKey(to)) {
             recorded.write(new SubscriptionConfig(to, old.events(), old.from(), old.workers(), old.retry()));
         }
+        new RecordedDeadLetterPolicies(config).copy(from, to);
     }
 }

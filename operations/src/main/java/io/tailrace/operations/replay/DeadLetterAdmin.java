@@ -34,8 +34,8 @@ import org.apache.kafka.common.KafkaException;
  * commands} or a subscription name.
  *
  * <p>The first call for a channel reads its topic into an index without payloads, and later calls read only new
- * records. A channel whose index does not fit the heap is read in full at each call. Retention ({@link #rowIds}, {@link
- * #expire}) builds no index, because it shares its heap with handlers.
+ * records. A channel whose index does not fit the heap is read in full at each call. Retention ({@link #expire}) builds no
+ * index, because it shares its heap with handlers.
  *
  * <p>Opens its clients for each call. Thread-safe.
  */

@@ -50,7 +50,8 @@ import org.jspecify.annotations.Nullable;
  * They are omitted when the row is too large or has secrets. Reads the outbox table, falls back to the raw topic, and
  * checks that the result fits the topics. One instance per replay. Not thread-safe.
  *
- * <p>A subscription's executor reads the raw topic itself. Only a payload that is not there is restored.
+ * <p>A subscription's executor loads the payload itself. One that the raw topic lacks is restored here nevertheless, so
+ * that the operator learns at once if its row is unfit.
  */
 final class PayloadRestorer implements AutoCloseable {
 

@@ -223,7 +223,7 @@ public record Story(
         for (Line line : lines) {
             switch (line.state()) {
                 case DELIVERED, COMPLETED -> {}
-                case CANCELLED, SCHEDULED -> counts.merge(line.state().text(), 1, Integer::sum);
+                case CANCELLED, EXPIRED, SCHEDULED -> counts.merge(line.state().text(), 1, Integer::sum);
                 default -> counts.merge(line.isUnderWay() ? "under way" : "not confirmed", 1, Integer::sum);
             }
         }

@@ -119,10 +119,7 @@ public record StuckRow(Story.Line line, String remedy, List<String> command) {
         return switch (line.state()) {
             case STOPPED ->
                 reason(line).isInvalidRow()
-                        ? ofInvalid(
-                                line,
-                                "Later rows wait behind this dead letter, and a replay cannot fix an"
-                                        + " invalid row. Skip or discard the dead letter.")
+                        ? ofInvalid(line, RowState.INVALID_STOP_REMEDY)
                         : new StuckRow(line, remedy, replay);
             case DEAD -> ofDead(line, replay);
             case PAUSED ->

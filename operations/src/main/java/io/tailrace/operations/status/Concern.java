@@ -19,7 +19,7 @@ import java.util.function.Function;
  */
 public record Concern(Kind kind, Line title, List<Line> details, String remedy, String command, long rows) {
 
-    private static final int MAX_DETAILS = 3;
+    static final int MAX_DETAILS = 3;
 
     public enum Level {
         OK,
@@ -55,6 +55,7 @@ public record Concern(Kind kind, Line title, List<Line> details, String remedy, 
         STILL_READING(Level.UNKNOWN),
         ROUTERS_DIFFER(Level.WARNING),
         PART_WAITING(Level.WARNING),
+        SOURCE_SILENT(Level.WARNING),
         TOPIC_UNSAFE(Level.WARNING),
         REQUESTS_LOST(Level.WARNING),
         PART_BEHIND(Level.WARNING),

@@ -9,6 +9,7 @@ import io.tailrace.contract.header.Received;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.BreakerScope;
 import io.tailrace.contract.record.PauseKind;
+import io.tailrace.contract.record.Reason;
 import io.tailrace.contract.record.SchemaWait;
 import io.tailrace.operations.RowState;
 import io.tailrace.operations.ShellText;
@@ -52,7 +53,7 @@ final class RowConcerns {
                 .forEach((topic, keys) -> all.add(destination(topic, keys, bound, config)));
         List<WaitingKey> stopped = inState(listing, RowState.STOPPED).toList();
         if (!stopped.isEmpty()) {
-            all.add(keys(Kind.KEYS_STOPPED, stopped, bound, "stopped", RowState.STOPPED.remedy()));
+            all.add(stopped(stopped, bound));
         }
         List<WaitingKey> retrying = listing.keys().stream()
                 .filter(key -> isRetried(key.head().progress()))
@@ -62,6 +63,36 @@ final class RowConcerns {
             all.add(keys(Kind.KEYS_RETRYING, retrying, bound, "blocked by retries", retryRemedy(retrying)));
         }
         return all;
+    }
+
+    /** Offers to replay the dead letters whose causes it lists, by id, because a wider filter would select skipped ones too. */
+    private static Concern stopped(List<WaitingKey> keys, String bound) {
+        List<WaitingKey> replayable =
+                keys.stream().filter(key -> !isInvalid(key)).toList();
+        if (replayable.isEmpty()) {
+            return keys(Kind.KEYS_STOPPED, keys, bound, "stopped", RowState.INVALID_STOP_REMEDY);
+        }
+        String channel = replayable.get(0).channel();
+        List<String> ids = replayable.stream()
+                .limit(Concern.MAX_DETAILS)
+                .filter(key -> key.channel().equals(channel))
+                .map(key -> key.head().id())
+                .toList();
+        String remedy = RowState.STOPPED.remedy()
+                + (ids.size() < keys.size() ? " tailrace dlq groups has the causes of all dead letters." : "");
+        List<WaitingKey> listed = Stream.concat(
+                        replayable.stream(), keys.stream().filter(RowConcerns::isInvalid))
+                .toList();
+        return keys(Kind.KEYS_STOPPED, listed, bound, "stopped", remedy)
+                .run(ShellText.commandLine(
+                        Stream.concat(Stream.of("dlq", "replay", "--channel=" + channel), ids.stream())
+                                .toList()));
+    }
+
+    private static boolean isInvalid(WaitingKey stopped) {
+        return Reason.of(stopped.head().progress().detail())
+                .filter(Reason::isInvalidRow)
+                .isPresent();
     }
 
     /** A row that keeps failing counts during its runs too, and one that snoozes does not count. */

@@ -52,6 +52,7 @@ public record StatusVerdict(Concern headline, List<Concern> others, FlowReport f
         inquiry.checkRows(readings, flow, now);
         inquiry.checkLosses(readings);
         RouterConcerns.ofDifferentRules(inquiry.routerRules, now).ifPresent(inquiry.concerns::add);
+        inquiry.concerns.addAll(RouterConcerns.ofAwaitedSources(config, inquiry.incidents, flow));
         readings.tooFewBrokers()
                 .ifPresent(
                         found -> inquiry.concerns.add(Concern.of(Kind.TOO_FEW_BROKERS, found.title(), found.remedy())));
@@ -161,6 +162,7 @@ public record StatusVerdict(Concern headline, List<Concern> others, FlowReport f
         private final List<String> leftOut = new ArrayList<>();
 
         private boolean hasProgress;
+        private List<IncidentEntry> incidents = List.of();
         private List<IncidentEntry> routerRules = List.of();
 
         Inquiry(TailraceConfig config, StallReadings readings, List<PartWait> knownWaits) {
@@ -184,7 +186,8 @@ public record StatusVerdict(Concern headline, List<Concern> others, FlowReport f
             Optional<History> history =
                     take(KAFKA, "The history", readings.history()).flatMap(recorded -> recorded);
             history.flatMap(History::problem).ifPresent(leftOut::add);
-            history.map(History::incidents).orElse(List.of()).stream()
+            incidents = history.map(History::incidents).orElse(List.of());
+            incidents.stream()
                     .filter(entry -> entry.ongoing() && entry.kind() == Incident.Kind.WAITING)
                     .forEach(entry -> waits.add(new PartWait(entry.reporter().part(), entry.text(), entry.since())));
             routerRules = history.map(History::routerRules).orElse(List.of());

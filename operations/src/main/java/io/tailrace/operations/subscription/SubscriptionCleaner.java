@@ -3,20 +3,15 @@ package io.tailrace.operations.subscription;
 import io.tailrace.broker.client.AdminCalls;
 import io.tailrace.broker.client.KafkaClients;
 import io.tailrace.broker.client.KafkaErrors;
-import io.tailrace.broker.client.KafkaHeaders;
-import io.tailrace.broker.topic.KeyPartitions;
+import io.tailrace.broker.topic.RecordedDeadLetterPolicies;
 import io.tailrace.broker.topic.RecordedSubscriptions;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.contract.header.HeaderName;
-import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.name.OperationsKey;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.name.Topics;
-import io.tailrace.contract.record.Bytes;
-import io.tailrace.contract.record.ControlAction;
-import io.tailrace.contract.record.RecordKind;
+import io.tailrace.operations.ForgetRequests;
 import io.tailrace.operations.NamedSql;
 import io.tailrace.operations.OperationFailedException;
 import io.tailrace.operations.OperatorDatabase;
@@ -30,7 +25,6 @@ import io.tailrace.postgres.SubscriptionStartTable;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -98,15 +92,12 @@ public final class SubscriptionCleaner {
      */
     public RemainingState forget(Replay.OperatorRequest request) {
         List<String> existingTopics;
-        int partitions;
         try (Admin admin = KafkaClients.admin(config.kafka())) {
             refuseIfRunning(admin);
 
             existingTopics = Stream.of(topics.retry(name), topics.redelivery(name), topics.deadLetters(name))
                     .filter(topic -> exists(admin, topic))
                     .toList();
-            partitions = AdminCalls.listPartitions(admin, List.of(topics.retry(Topics.EVENTS)))
-                    .size();
         }
         Map<String, Long> names = countOpenRows();
         RemainingState found = new RemainingState(
@@ -124,13 +115,14 @@ public final class SubscriptionCleaner {
         }
         try (SyncProducer producer = new SyncProducer(config)) {
             producer.write(List.of(auditRecord(request)));
-            config.sources().forEach(this::clearTables);
-            producer.write(requests(KeyPartitions.originalCount(config, partitions)));
         }
+        config.sources().forEach(this::clearTables);
+        ForgetRequests.sendForSubscription(config, name);
         if (found.deadLetters() > 0) {
             clearLetters(request);
         }
         new RecordedSubscriptions(config).forget(name);
+        new RecordedDeadLetterPolicies(config).forget(name);
         return found;
     }
 
@@ -220,31 +212,5 @@ public final class SubscriptionCleaner {
     private ProducerRecord<byte[], byte[]> auditRecord(Replay.OperatorRequest request) {
         String line = "forgotten: subscription=%s by=%s why=%s".formatted(name, request.operator(), request.why());
         return SyncProducer.auditRecord(topics, OperationsKey.FORGOTTEN, name + "/" + request.id(), line);
-    }
-
-    /**
-     * Builds one request per router task. Its key hashes to the task's partition, because the task repeats the request
-     * under that key.
-     */
-    private List<ProducerRecord<byte[], byte[]>> requests(int partitions) {
-        Headers headers = Headers.builder()
-                .put(HeaderName.KIND, RecordKind.CONTROL.text())
-                .put(HeaderName.CONTROL, ControlAction.FORGET.text())
-                .put(HeaderName.SUBSCRIPTION, name)
-                .build();
-        String topic = topics.retry(Topics.EVENTS);
-        return IntStream.range(0, partitions)
-                .mapToObj(partition -> new ProducerRecord<byte[], byte[]>(
-                        topic, null, requestKey(partition, partitions), null, KafkaHeaders.toKafka(headers)))
-                .toList();
-    }
-
-    /** Returns a key for a request that hashes to the given partition. */
-    public static byte[] requestKey(int partition, int partitions) {
-        return IntStream.iterate(0, n -> n + 1)
-                .mapToObj(n -> Bytes.utf8("forget-" + n).array())
-                .filter(key -> KeyPartitions.partitionFor(key, partitions) == partition)
-                .findFirst()
-                .orElseThrow();
     }
 }

@@ -29,6 +29,7 @@ final class CarriedEntries {
                     FORGOTTEN,
                     GENERATION,
                     LOG,
+                    ON_DEAD_LETTER,
                     PATTERNS,
                     PATTERN_CHANGE,
                     RECONCILED,

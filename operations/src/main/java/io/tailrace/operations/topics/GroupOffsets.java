@@ -6,7 +6,6 @@ import io.tailrace.broker.offsets.OffsetCheckpoint;
 import io.tailrace.broker.offsets.OffsetMetadata;
 import io.tailrace.broker.read.ScanLimit;
 import io.tailrace.broker.read.TopicScanner;
-import io.tailrace.contract.config.RouterConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import java.util.HashMap;
 import java.util.List;
@@ -39,8 +38,7 @@ public record GroupOffsets(Admin admin, Inventory inventory) {
             // Only the router writes what executors read.
             GroupOffsetInitializer initializer = new GroupOffsetInitializer(admin, config, group)
                     .withTransactional(
-                            readersOf(group).anyMatch(reader -> reader.source().isPresent())
-                                    && config.router().guarantee() == RouterConfig.Guarantee.EXACTLY_ONCE);
+                            readersOf(group).anyMatch(reader -> reader.source().isPresent()));
             List<String> topics = topicsOf(group);
             if (topics.stream().anyMatch(initializer::hasStarted)
                     || readersOf(group).anyMatch(this::hasRecords)) {

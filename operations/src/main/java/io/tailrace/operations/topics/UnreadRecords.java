@@ -5,7 +5,7 @@ import io.tailrace.broker.offsets.OffsetMetadata;
 import io.tailrace.broker.topic.KeyPartitions;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.record.ControlAction;
-import io.tailrace.operations.subscription.SubscriptionCleaner;
+import io.tailrace.operations.ForgetRequests;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -75,7 +75,7 @@ public record UnreadRecords(RecordMover mover, int from, int to) {
             // It is meant for all keys of its task, which now belong to several.
             return IntStream.iterate(record.partition(), child -> child < to, child -> child + from)
                     .mapToObj(child -> new ProducerRecord<byte[], byte[]>(
-                            record.topic(), child, SubscriptionCleaner.requestKey(child, to), null, record.headers()))
+                            record.topic(), child, ForgetRequests.key(child, to), null, record.headers()))
                     .toList();
         }
         // An executor has chosen this partition, to reach a peer that has the command's handler.

@@ -128,10 +128,12 @@ final class EventLanes {
                 .orElse("");
         long since = headers.longValue(HeaderName.FIRST_FAILED_AT)
                 .orElse(CommitTime.of(headers).orElse(record.timestamp()));
-        String topic = state == RowState.UNDELIVERABLE
-                ? headers.text(HeaderName.DESTINATION).orElse("")
-                : "";
-        RowProgress progress = new RowProgress(state, topic, until, attempts, error).withShortError();
+        String detail = switch (state) {
+            case UNDELIVERABLE -> headers.text(HeaderName.DESTINATION).orElse("");
+            case STOPPED -> headers.text(HeaderName.REASON).orElse("");
+            default -> "";
+        };
+        RowProgress progress = new RowProgress(state, detail, until, attempts, error).withShortError();
         return new Head(
                 headers.text(HeaderName.CE_ID).orElse(""),
                 name,

@@ -11,15 +11,19 @@ import io.tailrace.contract.record.PayloadForm;
 import io.tailrace.operations.OperatorDatabase;
 import io.tailrace.operations.RowState;
 import io.tailrace.operations.deadletter.DeadLetter;
+import io.tailrace.operations.deadletter.DiscardLog;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.Set;
 import java.util.UUID;
 
 /** The events and commands that have one id, while a lookup gathers their facts. Not thread-safe. */
 final class FoundRows {
+
+    private static final Set<RowState> LEFT_BY_EXPIRY = Set.of(RowState.UNKNOWN, RowState.PASSED, RowState.CANCELLED);
 
     final String id;
     final Optional<UUID> uuid;
@@ -78,6 +82,25 @@ final class FoundRows {
                     RowTrace.Step.Kind.DIED_AGAIN,
                     "Became a dead letter again, after replay " + letter.replayCount(),
                     diedAt);
+        }
+    }
+
+    /** Whether an expired dead letter could be the reason for a row's state. */
+    boolean mayHaveExpired() {
+        return rows.stream()
+                .flatMap(row -> row.channels.values().stream())
+                .anyMatch(facts -> LEFT_BY_EXPIRY.contains(facts.progress.state()));
+    }
+
+    /** @param defaultSource for the record of an older release */
+    void addExpiry(DiscardLog.Expiry expiry, String defaultSource) {
+        RowFacts row = row(
+                expiry.headers().text(HeaderName.CE_SOURCE).orElse(defaultSource),
+                expiry.channel().equals(Topics.COMMANDS) ? Topics.COMMANDS : Topics.EVENTS);
+        RowFacts.Channel facts = row.channel(expiry.channel());
+        if (LEFT_BY_EXPIRY.contains(facts.progress.state())) {
+            facts.progress = facts.progress.with(RowState.EXPIRED, "");
+            facts.step("Its dead letter expired after retention.dead", Optional.of(expiry.at()));
         }
     }
 

@@ -15,6 +15,7 @@ import io.tailrace.operations.RowState;
 import io.tailrace.operations.TimeIds;
 import io.tailrace.operations.deadletter.DeadLetter;
 import io.tailrace.operations.deadletter.DeadLetterFilter;
+import io.tailrace.operations.deadletter.DiscardLog;
 import io.tailrace.operations.replay.DeadLetterAdmin;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -48,6 +49,7 @@ public final class RowLookup implements AutoCloseable {
     private final Map<TopicPartition, Long> routed = new HashMap<>();
     private boolean knowsAllWaiting;
     private @Nullable List<DeadLetter> deadLetters;
+    private @Nullable Map<String, List<DiscardLog.Expiry>> expiries;
     private @Nullable TopicSearch search;
 
     RowLookup(
@@ -103,9 +105,18 @@ public final class RowLookup implements AutoCloseable {
                 .forEach(letter -> found.addLetter(letter, true));
         readTopics(Set.of(found.id), topics -> {
             topics.discover(found);
+            List<RowFacts> uncaptured = new ArrayList<>();
             for (RowFacts row : found.rows) {
-                if (!topics.addSteps(found, row, passed())
-                        && row.channel(row.kind).progress.state() == RowState.UNKNOWN) {
+                if (!topics.addSteps(found, row, passed())) {
+                    uncaptured.add(row);
+                }
+            }
+            // Of a row that is gone, the record of its expiry may be all that is left.
+            if (found.rows.isEmpty() || found.mayHaveExpired()) {
+                addExpiries(found);
+            }
+            for (RowFacts row : uncaptured) {
+                if (row.channel(row.kind).progress.state() == RowState.UNKNOWN) {
                     gaps.add(
                             "The row is not in the searched part of %s. The engine may not have captured it yet; see tailrace status."
                                     .formatted(topics.rawTopic(row.kind)));
@@ -148,6 +159,7 @@ public final class RowLookup implements AutoCloseable {
                                 "The time ran out before the delivery of each event was checked. Look one up by its id.");
                     }
                 }));
+        all.values().stream().filter(FoundRows::mayHaveExpired).forEach(this::addExpiries);
         all.values().forEach(found -> found.rows.forEach(row -> row.isBrief = true));
         return all.values().stream().map(found -> finish(found, false)).toList();
     }
@@ -160,6 +172,20 @@ public final class RowLookup implements AutoCloseable {
             Optional.ofNullable(all.get(each.row().id()))
                     .ifPresent(found -> found.addWaiting(each.row(), each.queue()));
         }
+    }
+
+    private void addExpiries(FoundRows found) {
+        if (expiries == null) {
+            expiries = Map.of();
+            if (!gaps.hasFailed(Gaps.KAFKA)) {
+                gaps.attempt(
+                        "the expired dead letters",
+                        () -> expiries = DiscardLog.readExpiries(config, RowTracer.readTimeout(config)));
+            }
+        }
+        expiries.getOrDefault(found.id, List.of())
+                .forEach(expiry ->
+                        found.addExpiry(expiry, config.eachSource().get(0).ceSource()));
     }
 
     private void forEachSource(Consumer<TableRows> read) {

@@ -9,7 +9,7 @@ import io.tailrace.contract.config.RetentionConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.name.Topics;
-import io.tailrace.operations.OperatorDatabase;
+import io.tailrace.operations.ExpiryRecord;
 import io.tailrace.operations.deadletter.DeadLetterFilter;
 import io.tailrace.operations.progress.EngineProgress;
 import io.tailrace.operations.progress.EngineProgress.ReadHorizon;
@@ -29,6 +29,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import org.apache.kafka.clients.admin.Admin;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -40,7 +41,7 @@ import org.slf4j.LoggerFactory;
  * <p>The steps are ordered so that the next pass can finish after a crash. A dead command is cancelled before its dead
  * letter is removed, so that no dead row is left hidden; it is later purged like any cancelled row. A subscription's
  * dead letter is removed first, because the replay of a cancelled inbox row would be ignored silently. Outbox and inbox
- * rows are kept while a dead letter has their id.
+ * rows are kept while their event is {@linkplain UndeliveredEventIds dead or on its way}.
  */
 final class RetentionJob {
 
@@ -52,8 +53,6 @@ final class RetentionJob {
     private static final int MAX_SKIPPED_TURNS = 30;
 
     private static final Logger LOG = LoggerFactory.getLogger(RetentionJob.class);
-
-    private static final String OPERATOR_NAME = "retention";
 
     private final TailraceConfig config;
     private final RetentionConfig retention;
@@ -68,12 +67,17 @@ final class RetentionJob {
     private final RowPurger commands;
     private final RowPurger inbox;
     private final RowPurger events;
+    private final UndeliveredEventIds undelivered;
 
     /** The steps that have ended, also by a failure. */
     private final Set<String> ended = new HashSet<>();
 
     private final Map<String, Long> changedRows = new HashMap<>();
     private final Duration engineTimeout;
+
+    /** What the engine had read when the search for undelivered events began. A later event is left for the next pass. */
+    private @Nullable ReadHorizon searchedUpTo;
+
     private int turnsToSkip;
     private boolean mayDeleteInsertTimes;
     private boolean hasReachedAllTables;
@@ -100,8 +104,9 @@ final class RetentionJob {
         this.stop = scanner.stop();
         this.steps = new IndependentSteps(stop);
         this.commands = RowPurger.ofCommands(tables, Optional.empty());
-        this.inbox = RowPurger.ofInbox(tables);
-        this.events = RowPurger.ofEvents(tables, config.subscriptionNames());
+        this.inbox = RowPurger.ofInbox(tables, !retention.dead().isZero());
+        this.events = RowPurger.ofEvents(tables);
+        this.undelivered = new UndeliveredEventIds(config, clock);
     }
 
     /**
@@ -119,7 +124,7 @@ final class RetentionJob {
             step("expire " + Topics.COMMANDS, () -> expireCommands(connection));
             config.subscriptionNames().forEach(name -> step("expire " + name, () -> expire(name)));
         }
-        step("purge", () -> purgeFinishedRows(connection));
+        step("purge", () -> purgeFinishedRows(connection, length));
         if (mayDeleteInsertTimes) {
             step("insert times", () -> RowPurger.deleteInsertTimes(connection, tables, scanner));
             step("runs", () -> RowPurger.deleteRuns(connection, tables, scanner));
@@ -189,8 +194,7 @@ final class RetentionJob {
         return scanner.isTurnOver() ? 0 : total;
     }
 
-    /** Each turn asks anew which rows are still needed. */
-    private void purgeFinishedRows(Connection connection) throws SQLException {
+    private void purgeFinishedRows(Connection connection, Duration length) throws SQLException {
         if (!retention.done().isZero() && !executorsNeedFinishedRows()) {
             Optional<ReadHorizon> horizon =
                     new EngineProgress(config).awaitConfirmedTwice(connection, engineTimeout, stop);
@@ -212,7 +216,7 @@ final class RetentionJob {
             }
             turnsToSkip = MAX_SKIPPED_TURNS;
             Optional<Boolean> deleted = purgeLock.withLock(connection, LOCK_TIMEOUT, stop, () -> {
-                purgeTables(connection, horizon.get());
+                purgeTables(connection, horizon.get(), length);
                 return true;
             });
             if (deleted.isEmpty() && stop.sleep(Duration.ZERO)) {
@@ -225,20 +229,25 @@ final class RetentionJob {
         mayDeleteInsertTimes = !scanner.isTurnOver();
     }
 
-    private void purgeTables(Connection connection, ReadHorizon horizon) {
+    private void purgeTables(Connection connection, ReadHorizon horizon, Duration length) {
         step("purge commands", () -> purge(connection, commands, retention.done(), horizon, Set.of()));
         if (scanner.isTurnOver()) {
             return;
         }
+        ReadHorizon searched = searchedUpTo == null ? horizon : searchedUpTo;
+        searchedUpTo = searched;
         // A failure here must skip both tables: a dead letter that cannot be read may need any of their rows.
-        Set<UUID> letters = deadLetterRowIds(config.subscriptionNames());
-        letters.addAll(deadLetterRowIds(List.of(Topics.EVENTS)));
+        if (!undelivered.search(length)) {
+            scanner.skipTurn();
+            return;
+        }
+        Set<UUID> needed = undelivered.withNewLetters();
         // After the read, so that it also covers a topic that was recreated meanwhile.
         if (hasLostDeadLetters()) {
             return;
         }
-        step("purge inbox", () -> purge(connection, inbox, retention.inbox(), horizon, letters));
-        step("purge events", () -> purge(connection, events, retention.done(), horizon, letters));
+        step("purge inbox", () -> purge(connection, inbox, retention.inbox(), horizon, needed));
+        step("purge events", () -> purge(connection, events, retention.done(), searched, needed));
         step("purge inbound records", () -> {
             RowPurger records = RowPurger.ofInboundRecords(tables);
             if (Sql.isTrue(
@@ -276,8 +285,8 @@ final class RetentionJob {
 
     private void expire(String channel) {
         Replay.OperatorRequest request = new Replay.OperatorRequest(
-                        UUID.randomUUID().toString(), OPERATOR_NAME, false)
-                .because("dead for longer than retention.dead");
+                        UUID.randomUUID().toString(), ExpiryRecord.OPERATOR, false)
+                .because(ExpiryRecord.REASON);
         Replay.ActionReport report =
                 letters.expire(channel, sourceFilter(), clock.instant().minus(retention.dead()), request);
         long removed = report.count(Replay.Outcome.CLEARED);
@@ -307,19 +316,6 @@ final class RetentionJob {
         if (total > 0) {
             LOG.warn("Purged finished rows: source={} table={} rows={}", source(), rows.table(), total);
         }
-    }
-
-    /**
-     * Returns the row ids of dead letters of all sources. An id of another source or subscription at worst keeps a row
-     * longer.
-     */
-    private Set<UUID> deadLetterRowIds(List<String> channels) {
-        Set<UUID> ids = new HashSet<>();
-        for (String channel : channels) {
-            letters.rowIds(channel)
-                    .forEach(rowId -> OperatorDatabase.parseUuid(rowId).ifPresent(ids::add));
-        }
-        return ids;
     }
 
     private DeadLetterFilter sourceFilter() {

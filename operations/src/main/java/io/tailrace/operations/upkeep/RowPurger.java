@@ -63,9 +63,7 @@ public final class RowPurger {
                     SELECT name FROM s WHERE name IS NOT NULL))
                 AND ${is_needed} OFFSET 0)""";
 
-    private static final String IS_PENDING = """
-            i.event_id = t.id
-                AND (i.status = 'PENDING' OR i.status = 'DEAD' AND i.subscription <> ALL (string_to_array(?, ',')))""";
+    private static final String IS_UNFINISHED = "i.event_id = t.id AND i.status IN ('PENDING', 'DEAD')";
 
     private static final String DELETE_INSERT_TIMES = """
             DELETE FROM %s t WHERE t.ctid > ?::tid AND t.ctid < ?::tid
@@ -126,20 +124,17 @@ public final class RowPurger {
 
     /**
      * Purges events by insert time. Rows of release 0.1.0 have only {@code occurred_at}. Keeps events that are pending
-     * in any subscription, because they may have to be dispatched again.
-     *
-     * @param subscriptions those whose dead letters the caller excludes. Another process may have more subscriptions,
-     *     and the events that are dead in those are kept too.
+     * or dead in any subscription, because their handler may need the payload.
      */
-    public static RowPurger ofEvents(TableNames names, List<String> subscriptions) {
+    public static RowPurger ofEvents(TableNames names) {
         return new RowPurger(
                 names,
                 names.outbox(),
                 "id",
                 OLDER_THAN.formatted(INSERTED.formatted(names.qualified("event_insert_time"))) + " AND "
-                        + NamedSql.of(names).with("is_needed", IS_PENDING).fill(NOT_IN_INBOX),
+                        + NamedSql.of(names).with("is_needed", IS_UNFINISHED).fill(NOT_IN_INBOX),
                 1,
-                Optional.of(String.join(",", subscriptions)));
+                Optional.empty());
     }
 
     /**
@@ -157,13 +152,18 @@ public final class RowPurger {
     }
 
     /**
-     * Purges completed and cancelled inbox rows by completion time, and dead ones by failure time. Keeps rows that stop
-     * their key. Also keeps a cancelled event while an earlier one blocks its key, because the router still holds it, and
-     * it would run without its row. The caller must exclude rows that have a dead letter.
+     * Purges completed and cancelled inbox rows by completion time, unless the outbox has their event, which a recovery
+     * could publish again. Also keeps a cancelled event while an earlier one blocks its key, because the router still
+     * holds it, and it would run without its row. The caller must exclude rows that have a dead letter.
+     *
+     * @param expiresDead whether to purge dead rows too, by failure time, unless they stop their key
      */
-    public static RowPurger ofInbox(TableNames names) {
+    public static RowPurger ofInbox(TableNames names, boolean expiresDead) {
         String condition = "(t.status IN ('COMPLETED', 'CANCELLED') AND " + OLDER_THAN.formatted("t.completed_at")
-                + " OR t.status = 'DEAD' AND NOT t.halts AND " + OLDER_THAN.formatted("t.failed_at") + ")"
+                + " AND NOT EXISTS (SELECT FROM %s o WHERE o.id = t.event_id OFFSET 0)"
+                        .formatted(names.qualified(names.outbox()))
+                + " OR " + expiresDead + " AND t.status = 'DEAD' AND NOT t.halts AND "
+                + OLDER_THAN.formatted("t.failed_at") + ")"
                 + " AND (t.status <> 'CANCELLED' OR %s(t.subscription, t.source, t.ordering_key, t.place, t.event_id) IS NULL)"
                         .formatted(names.qualified("delivery_before"));
         return new RowPurger(names, TableNames.DELIVERY, "event_id", condition, 2, Optional.empty());

@@ -192,7 +192,7 @@ final class EventJudge {
             return Outcome.dead(CHANNEL);
         }
         if (audits.isEmpty() && isCleared(all, identity, event.get(0).time())) {
-            return Outcome.of(CHANNEL, Verdict.DISCARDED);
+            return Outcome.cleared(CHANNEL, isOnlyOne ? all : event, "");
         }
         Optional<Fact> raw = event.stream().filter(Fact::isRaw).findFirst();
         if (!audits.isEmpty()) {
@@ -269,7 +269,7 @@ final class EventJudge {
 
     private Outcome judgeUncaptured(Fact row, List<Fact> all) {
         if (isCleared(all, Fact.ANY, row.time())) {
-            return Outcome.of(CHANNEL, Verdict.DISCARDED);
+            return Outcome.cleared(CHANNEL, all, "");
         }
         if (isBeforeHorizon(row)) {
             return Outcome.noted(

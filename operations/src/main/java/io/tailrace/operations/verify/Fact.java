@@ -98,6 +98,8 @@ record Fact(
         TOMBSTONE,
         /** A dead letter was discarded or has expired. */
         CLEARED,
+        /** Accompanies {@link #CLEARED} if the dead letter has expired. */
+        EXPIRED,
         /** An operator's {@link Acceptance} of a finding. */
         ACCEPTED;
 

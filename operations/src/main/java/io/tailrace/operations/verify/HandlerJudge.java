@@ -63,7 +63,7 @@ final class HandlerJudge {
         SubscriptionHistory subscription = context.subscriptions().get(channel);
         if (row == null) {
             return subscription == null || subject.kind() == Kind.UNFINISHED
-                    ? Outcome.noted(channel, Verdict.DISCARDED, "no longer in the table")
+                    ? Outcome.cleared(channel, facts, "no longer in the table")
                     : judgeWithoutRow(channel, subject, facts, subscription);
         }
         Optional<Fact> unread = Fact.first(own, Kind.UNREAD)
@@ -83,7 +83,7 @@ final class HandlerJudge {
                                 Verdict.DELIVERED,
                                 "handled, but a different event with the same id was skipped. Give each event an id of its own")
                         : Outcome.of(channel, Verdict.DELIVERED);
-            case "CANCELLED" -> Outcome.of(channel, Verdict.DISCARDED);
+            case "CANCELLED" -> Outcome.cleared(channel, facts, "");
             case "DEAD" ->
                 row.isAnnounced()
                                 && unread.isEmpty()
@@ -153,7 +153,7 @@ final class HandlerJudge {
         // The database has lost the row that a discard had cancelled.
         if (Fact.select(facts, Kind.CLEARED).stream()
                 .anyMatch(cleared -> cleared.channel().equals(channel))) {
-            return Outcome.of(channel, Verdict.DISCARDED);
+            return Outcome.cleared(channel, facts, "");
         }
         Optional<Gap> gap = context.blindSpot(channel);
         if (gap.isPresent()) {

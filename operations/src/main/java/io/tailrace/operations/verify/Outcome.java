@@ -1,6 +1,7 @@
 package io.tailrace.operations.verify;
 
 import io.tailrace.operations.verify.VerifyReport.Gap;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,6 +37,18 @@ record Outcome(
 
     static Outcome dead(String channel) {
         return noted(channel, Verdict.DEAD, "dead. For the reason, see: tailrace dlq list --channel " + channel);
+    }
+
+    /**
+     * The row was given up for good.
+     *
+     * @param note for a row that has not expired
+     */
+    static Outcome cleared(String channel, List<Fact> facts, String note) {
+        return Fact.select(facts, Fact.Kind.EXPIRED).stream()
+                        .anyMatch(fact -> fact.channel().equals(channel))
+                ? noted(channel, Verdict.EXPIRED, "expired after retention.dead, and never delivered")
+                : noted(channel, Verdict.DISCARDED, note);
     }
 
     /** The row is in a record that its reader has not finished. */

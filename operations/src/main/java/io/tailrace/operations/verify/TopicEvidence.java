@@ -20,6 +20,7 @@ import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.PayloadForm;
 import io.tailrace.contract.record.Place;
 import io.tailrace.contract.record.RecordKind;
+import io.tailrace.operations.ExpiryRecord;
 import io.tailrace.operations.OperatorDatabase;
 import io.tailrace.operations.StoredValues;
 import io.tailrace.operations.verify.Fact.Kind;
@@ -341,6 +342,9 @@ final class TopicEvidence {
                         >= (histories.containsKey(key[1]) ? round.readInboxStateFrom(key[1]) : round.readFrom())
                 && !Bytes.of(record.value()).utf8().split(" by=", 2)[0].contains("subscription forgotten")) {
             addEnd(Kind.CLEARED, key[1], key[2], record);
+            if (ExpiryRecord.matches(record)) {
+                addEnd(Kind.EXPIRED, key[1], key[2], record);
+            }
         }
     }
 

@@ -12,6 +12,8 @@ public enum Verdict {
     DEAD,
     /** The row was cancelled or deleted, its dead letter was discarded, or an operator accepted its loss. */
     DISCARDED,
+    /** Nobody replayed or discarded the row's dead letter within {@code retention.dead}. */
+    EXPIRED,
     /** The responsible part has passed the row, and it is nowhere. */
     MISSING,
     /** Consumers receive the event more than once. */

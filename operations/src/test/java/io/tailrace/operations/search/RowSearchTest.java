@@ -151,7 +151,7 @@ class RowSearchTest {
                 "command_name, ordering_key, status, reason, place, halts",
                 "VALUES ('mail', 'stopped', 'DEAD', 'malformed', 1, true)");
         StuckRow stopped = find("stopped").troubles().get(0);
-        assertThat(stopped.remedy()).contains("Skip or discard the dead letter");
+        assertThat(stopped.remedy()).contains("Discard its dead letter");
         assertThat(stopped.command()).startsWith("trace");
     }
 

@@ -6,7 +6,6 @@ import io.tailrace.contract.Part;
 import io.tailrace.contract.config.ConfigReader;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.testkit.MetricsReference;
-import io.tailrace.testkit.ReleasedSurface;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.Map;
@@ -28,7 +27,6 @@ class MetricNamesTest {
             watch.start();
 
             MetricsReference.assertListed("Stalls", registry);
-            ReleasedSurface.of("metrics", "tailrace_stalls").assertCompatible(MetricsReference.withLabels(registry));
         }
     }
 

@@ -107,7 +107,18 @@ class StatusVerdictTest {
                         "Key account-7 is stopped",
                         "Key c is blocked by retries");
         assertThat(verdict().headline().command()).contains("--create --topic orders ");
-        assertThat(verdict().others().get(0).command()).isEqualTo("tailrace trace account-7");
+        assertThat(verdict().others().get(0).command()).isEqualTo("tailrace dlq replay --channel=events id");
+    }
+
+    @Test
+    void advisesADiscardOnlyIfNoStoppedKeyCanBeReplayed() {
+        shop.keys = List.of(key("a", RowState.STOPPED, "name-invalid"));
+        assertThat(verdict().headline().remedy()).contains("dlq discard");
+        assertThat(verdict().headline().command()).isEqualTo("tailrace trace a");
+
+        shop.keys = List.of(key("a", RowState.STOPPED, "name-invalid"), key("b", RowState.STOPPED, "rejected"));
+        assertThat(verdict().headline().remedy()).doesNotContain("discard");
+        assertThat(verdict().headline().command()).isEqualTo("tailrace dlq replay --channel=events id");
     }
 
     @Test

@@ -13,8 +13,8 @@ import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.name.OperationsKey;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.operations.DeadLetterFixture;
+import io.tailrace.operations.ForgetRequests;
 import io.tailrace.operations.SyncProducer;
-import io.tailrace.operations.subscription.SubscriptionCleaner;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import java.util.List;
@@ -41,7 +41,7 @@ class UnreadRecordsTest {
     private static final String MOVES = key(2);
 
     private static String key(int partition) {
-        return Bytes.of(SubscriptionCleaner.requestKey(partition, 4)).utf8();
+        return Bytes.of(ForgetRequests.key(partition, 4)).utf8();
     }
 
     @Test

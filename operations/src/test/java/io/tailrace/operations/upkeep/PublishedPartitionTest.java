@@ -12,7 +12,6 @@ import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import java.sql.Connection;
 import java.time.Duration;
-import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
@@ -42,7 +41,7 @@ class PublishedPartitionTest {
                     new EngineProgress.ReadHorizon(Long.parseLong(tables.query("SELECT pg_current_xact_id()::xid")));
             connection.createStatement().execute("SET ROLE " + role);
 
-            assertThat(RowPurger.ofEvents(TableNames.DEFAULT, List.of())
+            assertThat(RowPurger.ofEvents(TableNames.DEFAULT)
                             .delete(connection, Duration.ofDays(7), read, Set.of(), new StopSignal()))
                     .isOne();
         } finally {

@@ -15,7 +15,6 @@ import io.tailrace.testkit.Stack;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.time.Duration;
-import java.util.List;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
@@ -42,8 +41,7 @@ class RecoverableRowsTest {
                 ReadHorizon read = new EngineProgress(tables.config)
                         .awaitConfirmed(upkeep, TIMEOUT, NO_STOP)
                         .orElseThrow();
-                RowPurger.ofEvents(TableNames.DEFAULT, List.of())
-                        .delete(upkeep, Duration.ofDays(7), read, Set.of(), NO_STOP);
+                RowPurger.ofEvents(TableNames.DEFAULT).delete(upkeep, Duration.ofDays(7), read, Set.of(), NO_STOP);
                 assertThat(tables.rows()).containsExactly(2);
             });
             RowPurger.deleteInsertTimes(upkeep, TableNames.DEFAULT, NO_STOP);
@@ -62,7 +60,7 @@ class RecoverableRowsTest {
         tables.insertInbox("billing", 1, "k", 7, "NULL", 0);
         tables.insertEvent(2, "8 days");
         tables.insertCompletedInbox(2, "1 day");
-        RowPurger events = RowPurger.ofEvents(TableNames.DEFAULT, List.of("s", "billing"));
+        RowPurger events = RowPurger.ofEvents(TableNames.DEFAULT);
         try (Connection upkeep = stack.connect();
                 TableFixture.SlotAdvancer engine = tables.startAdvancer()) {
             await().atMost(TIMEOUT).until(() -> {
@@ -85,7 +83,7 @@ class RecoverableRowsTest {
         tables.insertInbox("billing", 1, "k", 7, "NULL", 0);
         tables.insertDeadInbox("shipping", 2, "1 day");
         tables.insertCompletedInbox(3, "1 day");
-        RowPurger events = RowPurger.ofEvents(TableNames.DEFAULT, List.of());
+        RowPurger events = RowPurger.ofEvents(TableNames.DEFAULT);
         try (Connection upkeep = stack.connect();
                 TableFixture.SlotAdvancer ignored = tables.startAdvancer()) {
             await().atMost(TIMEOUT).until(() -> {

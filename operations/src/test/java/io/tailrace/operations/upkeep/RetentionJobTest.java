@@ -150,7 +150,7 @@ class RetentionJobTest {
         stack.execute("INSERT INTO tailrace.outbox (event_name, occurred_at)"
                 + " SELECT 'a.many', now() - interval '8 days' FROM generate_series(1, 2500)");
         stack.execute(DELETE_INSERT_TIMES);
-        RowPurger events = RowPurger.ofEvents(TableNames.DEFAULT, List.of());
+        RowPurger events = RowPurger.ofEvents(TableNames.DEFAULT);
         List<Integer> left = new ArrayList<>();
         StopSignal twice = new StopSignal() {
             @Override
@@ -176,7 +176,7 @@ class RetentionJobTest {
                 + " SELECT 'a.slow', now() - interval '8 days' FROM generate_series(1, 100)");
         stack.execute(DELETE_INSERT_TIMES);
         limitDeleteSize(30);
-        RowPurger events = RowPurger.ofEvents(TableNames.DEFAULT, List.of());
+        RowPurger events = RowPurger.ofEvents(TableNames.DEFAULT);
         try (Connection upkeep = stack.connect()) {
             ReadHorizon horizon = awaitHorizon(new EngineProgress(tables.config), upkeep);
             assertThat(events.delete(upkeep, WEEK, horizon, Set.of(), NO_STOP)).isEqualTo(100);
@@ -233,7 +233,7 @@ class RetentionJobTest {
                 "GRANT SELECT, UPDATE, DELETE ON parted.outbox, parted.event_insert_time, parted.part_2 TO " + cleaner);
         stack.execute(
                 "CREATE TABLE parted.delivery (LIKE tailrace.delivery)", "GRANT SELECT ON parted.delivery TO PUBLIC");
-        RowPurger events = RowPurger.ofEvents(new TableNames("parted", "outbox", "internal_command"), List.of());
+        RowPurger events = RowPurger.ofEvents(new TableNames("parted", "outbox", "internal_command"));
         try (Connection upkeep = stack.connect()) {
             ReadHorizon horizon = awaitHorizon(new EngineProgress(tables.config), upkeep);
             upkeep.createStatement().execute("SET ROLE " + cleaner);
@@ -294,7 +294,7 @@ class RetentionJobTest {
     /** A row can have an old timestamp and still commit late. */
     @Test
     void keepsRowsThatEngineHasNotRead() throws Exception {
-        RowPurger events = RowPurger.ofEvents(TableNames.DEFAULT, List.of());
+        RowPurger events = RowPurger.ofEvents(TableNames.DEFAULT);
         EngineProgress engine = new EngineProgress(tables.config);
         try (Connection upkeep = stack.connect();
                 Connection late = stack.connect()) {

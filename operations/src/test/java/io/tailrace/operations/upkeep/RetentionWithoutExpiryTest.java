@@ -6,6 +6,8 @@ import static org.awaitility.Awaitility.await;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tailrace.broker.client.AdminCalls;
+import io.tailrace.broker.client.ClientSettings;
+import io.tailrace.broker.client.KafkaClients;
 import io.tailrace.broker.offsets.TopicLosses;
 import io.tailrace.broker.topic.TopicCatalog;
 import io.tailrace.broker.topic.TopicProvisioner;
@@ -15,7 +17,9 @@ import io.tailrace.contract.StopSignal;
 import io.tailrace.contract.config.RetentionConfig;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.contract.record.Bytes;
 import io.tailrace.operations.DeadLetterFixture;
 import io.tailrace.operations.TableFixture;
 import io.tailrace.operations.WorkThrottle;
@@ -27,15 +31,17 @@ import io.tailrace.testkit.Stack;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.producer.ProducerRecord;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Tests {@code retention.dead: 0s}, which keeps dead letters forever. */
+/** Tests the default {@code retention.dead: 0s}, which keeps dead letters forever. */
 @RealParts
 class RetentionWithoutExpiryTest {
 
@@ -47,14 +53,20 @@ class RetentionWithoutExpiryTest {
         TailraceConfig config = tables.config
                 .subscribing(List.of(new SubscriptionConfig("billing", List.of("a.thing"))))
                 .with(new RetentionConfig(Duration.ofDays(7), Duration.ZERO, Duration.ofHours(1)));
-        tables.insertCompletedInbox(1, "8 days");
-        tables.insertCompletedInbox(2, "6 days");
+        tables.insertCompletedInbox(1, "31 days");
+        tables.insertCompletedInbox(2, "29 days");
         tables.insertDeadInbox("billing", 3, "400 days");
+        // This subscription has no running executor, so upkeep does not read its dead letters.
+        tables.insertDeadInbox("absent", 7, "400 days");
+        // A recovery could publish this event again, so the subscription that has handled it must remember that.
+        tables.insertEvent(7, "400 days");
+        tables.insertCompletedInbox(7, "400 days");
+        tables.insertEvent(8, "8 days");
         // Of two cancelled events, the later one is still in the router, behind a pending one.
         String set =
                 "UPDATE tailrace.delivery SET status = '%s', source = 's', ordering_key = 'j', place = %d WHERE event_id = '%s'";
         for (int n = 4; n <= 6; n++) {
-            tables.insertCompletedInbox(n, "8 days");
+            tables.insertCompletedInbox(n, "31 days");
             stack.execute(set.formatted(n == 5 ? "PENDING" : "CANCELLED", n, id(n)));
         }
         new DeadLetterFixture(config).addAged("billing", id(3), "k", Duration.ofDays(400));
@@ -69,7 +81,9 @@ class RetentionWithoutExpiryTest {
             storage.checkTopics(config, config.router().routes());
         }
 
-        assertThat(tables.rows()).containsExactly(2, 3, 5, 6);
+        assertThat(tables.rows()).containsExactly(2, 3, 5, 6, 7);
+        assertThat(tables.query("SELECT count(*) FROM tailrace.outbox o JOIN tailrace.delivery d ON d.event_id = o.id"))
+                .isEqualTo("2");
         assertThat(TopicRisks.stored(config)).singleElement().asString().contains("events.a is compacted");
         assertThat(registry.get("tailrace.upkeep.purge.blocked").gauge().value())
                 .isZero();
@@ -156,6 +170,44 @@ class RetentionWithoutExpiryTest {
                         .counter()
                         .count())
                 .isEqualTo(1500);
+    }
+
+    /** The router has no offsets, and each of these turns has time for one poll. */
+    @Test
+    void passReadsALongBacklogInTurnsAndKeepsTheOldEventAtItsEnd(Stack stack) throws Exception {
+        TableFixture tables = TableFixture.on(stack);
+        TailraceConfig config =
+                tables.config.with(new RetentionConfig(Duration.ofDays(7), Duration.ZERO, Duration.ofHours(1)));
+        var unused = new DeadLetterFixture(config); // Creates the topics.
+        tables.insertEvent(1, "8 days");
+        tables.insertEvent(2, "8 days");
+        try (var producer = KafkaClients.producer(ClientSettings.producer(config.kafka()))) {
+            for (int n = 2_000; n >= 2; n--) {
+                Instant committed = Instant.now().minus(Duration.ofDays(n == 2 ? 8 : 0));
+                var record =
+                        new ProducerRecord<byte[], byte[]>(config.topicNames().rawEvents(), 0, null, null);
+                record.headers()
+                        .add(HeaderName.CE_ID.key(), Bytes.utf8(id(n)).array())
+                        .add(
+                                HeaderName.CE_TIME.key(),
+                                Bytes.utf8(committed.toString()).array());
+                var sent = producer.send(record);
+                if (n == 2) {
+                    sent.get();
+                }
+            }
+        }
+        UpkeepMetrics metrics = new UpkeepMetrics(registry, "shop", config.channels(), () -> true);
+        RetentionJob job =
+                new RetentionJob(config, metrics, InstantSource.system(), new TableScanner(new StopSignal()));
+
+        try (TableFixture.SlotAdvancer ignored = tables.startAdvancer();
+                Connection connection = stack.connect()) {
+            await().atMost(Duration.ofMinutes(2)).until(() -> job.runTurn(connection, Duration.ZERO));
+        }
+
+        assertThat(tables.rows()).containsExactly(2);
+        assertThat(job.isComplete()).isTrue();
     }
 
     @Test

@@ -22,9 +22,9 @@ import io.tailrace.router.lane.LaneEventResult;
 import io.tailrace.router.lane.LaneRow;
 import io.tailrace.router.lane.WorkBudget;
 import io.tailrace.router.output.RouterRecords;
-import io.tailrace.router.state.DueClock;
 import io.tailrace.router.state.DueEntry;
 import io.tailrace.router.state.DueIndex;
+import io.tailrace.router.state.SourceClock;
 import io.tailrace.router.state.SourceEpochs;
 import java.time.Duration;
 import java.util.Optional;
@@ -99,46 +99,47 @@ final class CommandFlow {
 
     /**
      * A command is due at its run_at, but not before its commit: the default run_at is the start of the transaction and
-     * must not change commit order. It is dispatched immediately if it was due at its commit and no earlier command
-     * waits. A command that is never due is not stored, since a change to its row brings a new record.
+     * must not change commit order. Both instants are the database's, so the router's clock counts only for a command
+     * without a key. A due command is dispatched immediately, unless it has a key and earlier commands wait. A command that
+     * is never due is not stored, since a change to its row brings a new record.
      *
      * @param record the command's own record, unless this is a change
      * @param isChange whether an existing row was changed; its scheduled entry is then replaced or removed
      */
     private Plan schedule(DecodedRecord command, RawRecord record, long at, boolean isChange) {
         long now = task.now();
-        DueClock clock = task.dueIndex.clock();
+        SourceClock clock = task.dueIndex.clock(command.source());
         OptionalLong commitTime = CommitTime.of(record.headers());
         long committed = committedAt(commitTime, now);
-        boolean isDue = at <= now && (at <= committed || command.orderingKey() == null);
-        boolean isImmediate = isDue && !task.dueIndex.isDue(clock.limit(now));
+        boolean hasKey = command.orderingKey() != null;
+        boolean isDue = at <= committed || (!hasKey && at <= now);
+        boolean isImmediate = isDue && !(hasKey && clock.hasQueue());
         if (isImmediate && !isChange) {
             return dispatch(command, lateness(commitTime, at, now));
         }
-        long position = isDue ? clock.queuePosition(committed, now) : at;
-        DueEntry.Command entry =
-                new DueEntry.Command(position, command.seq(), command.revision(), command.rowId(), record);
+        DueEntry.Command entry = new DueEntry.Command(
+                isDue ? clock.readUpTo() : at, command.seq(), command.revision(), command.rowId(), record);
         // Dispatch an overdue row even if a higher revision is scheduled: a failover may have lost that revision.
         boolean isOverdue = isChange && command.asksTo(ControlAction.WAKE);
         if (!isOverdue && task.dueIndex.isRedundant(entry, isChange)) {
             return Plan.NONE;
         }
         // A command that is already queued keeps its turn when it is made due once more.
-        if (isChange && at <= committed && !isImmediate && task.dueIndex.hasEarlierEntry(entry)) {
+        if (isChange && isDue && !isImmediate && task.dueIndex.hasEarlierEntry(entry)) {
             return Plan.NONE;
         }
         if (isImmediate) {
             return dispatchOrReject(record, at).then(unschedule(command));
         }
-        Plan add = Plan.run(() -> task.dueIndex.add(entry));
-        if (at <= now) {
-            return add.then(isDue ? () -> clock.onQueued(position) : () -> clock.catchUp(committed, now));
+        if (at == DueIndex.NOTHING_DUE) {
+            return Plan.run(unschedule(command));
         }
-        return at == DueIndex.NOTHING_DUE ? Plan.run(unschedule(command)) : add;
+        Plan add = Plan.run(() -> task.dueIndex.add(entry));
+        return !isDue && at <= now ? add.then(() -> clock.catchUp(committed, now)) : add;
     }
 
     /** The commit time of a raw record, rounded up as run_at is. */
-    static long committedAt(RawRecord record, long fallback) {
+    private static long committedAt(RawRecord record, long fallback) {
         return committedAt(CommitTime.of(record.headers()), fallback);
     }
 
@@ -205,8 +206,10 @@ final class CommandFlow {
      * dispatched, the table lets only one of the two run.
      */
     private Plan reschedule(DecodedRecord control, LaneEvent.Kind kind, long at) {
+        long committed = committedAt(control.record(), task.now());
         return control.place()
-                .map(place -> updateLane(control, kind, place, at))
+                // A lane follows the router's clock, which may be behind the database's.
+                .map(place -> updateLane(control, kind, place, at <= committed ? Math.min(at, task.now()) : at))
                 .orElseGet(() -> schedule(control, RouterRecords.asCommand(control, at), at, true))
                 .then(() ->
                         task.finished.reopen(Topics.COMMANDS, control.source(), control.rowId(), control.revision()));

@@ -266,8 +266,21 @@ final class EventAttempts extends LaneFlow {
         if (!stopsKey(lane, row)) {
             return new Attempt(plan, row.event(LaneEvent.Kind.DEAD), null);
         }
-        RawRecord marker = repair.withCause(stopMarker(row.record()), row.record(), cause);
-        return new Attempt(plan, row.with(marker).event(LaneEvent.Kind.STOPPED), lane);
+        return new Attempt(plan, row.with(stopMarker(row.record(), cause)).event(LaneEvent.Kind.STOPPED), lane);
+    }
+
+    /** The marker names the cause, because {@code status} and the console read the stopped keys of events from it. */
+    private RawRecord stopMarker(RawRecord event, DeadLetterCause cause) {
+        RawRecord marker = stopMarker(event);
+        ErrorDetails masked = task.policies.redactor().forDeadLetter(channel, event, cause.error());
+        // With this reason they would advise a discard, but the row of a record that cannot be decoded may be valid.
+        boolean isUndecoded =
+                cause.reason() == Reason.MALFORMED && !cause.stage().equals(FailureStage.CAPTURE.text());
+        return marker.with(marker.headers().toBuilder()
+                .putIfPresent(
+                        HeaderName.REASON, isUndecoded ? null : cause.reason().text())
+                .put(HeaderName.ERROR_MESSAGE, masked.message())
+                .build());
     }
 
     boolean stopsKey(LaneKey lane, LaneRow row) {

@@ -36,10 +36,7 @@ final class EventFlow {
     }
 
     private Plan onEvent(DecodedRecord event) {
-        LaneKey lane = attempts.laneOf(event);
-        return attempts.repair
-                .planRewrite(lane, event)
-                .orElseGet(() -> attemptOrEnqueue(lane, event, LaneEvent.Kind.ARRIVED));
+        return attemptOrEnqueue(attempts.laneOf(event), event, LaneEvent.Kind.ARRIVED);
     }
 
     /** Plans a record of the retry topic: a replay or an operator's action. The router's own notices are ignored. */
@@ -64,9 +61,7 @@ final class EventFlow {
     private Plan replay(DecodedRecord event) {
         LaneKey lane = attempts.laneOf(event);
         DecodedRecord reset = event.with(event.record().headers().without(HeaderName.ATTEMPT));
-        return attempts.repair
-                .onReplay(lane, event.seq(), event)
-                .and(attemptOrEnqueue(lane, reset, LaneEvent.Kind.REPLAYED_UNFENCED));
+        return attemptOrEnqueue(lane, reset, LaneEvent.Kind.REPLAYED_UNFENCED);
     }
 
     private Plan attemptOrEnqueue(LaneKey lane, DecodedRecord event, LaneEvent.Kind kind) {
@@ -74,7 +69,7 @@ final class EventFlow {
         if (!task.lanes.isBlocked(lane)) {
             return attempts.attemptNow(lane, row, event);
         }
-        return task.lanes.mustReject(lane, row, attempts.stopsKey(lane, row), task.now())
+        return task.lanes.mustReject(lane, row, () -> attempts.stopsKey(lane, row), task.now())
                 ? attempts.rejectOverflow(lane, row)
                 : attempts.planLaneUpdate(lane, row.event(kind));
     }

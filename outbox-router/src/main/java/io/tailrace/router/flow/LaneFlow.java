@@ -42,13 +42,11 @@ abstract class LaneFlow implements RowDispatcher {
     final String channel;
     final TaskView task;
     final DeadLetterPlanner deadLetters;
-    final DeadLetterRepair repair;
 
     LaneFlow(String channel, TaskView task) {
         this.channel = channel;
         this.task = task;
         this.deadLetters = new DeadLetterPlanner(channel, task);
-        this.repair = new DeadLetterRepair(channel, task, deadLetters);
     }
 
     final LaneKey laneOf(DecodedRecord row) {

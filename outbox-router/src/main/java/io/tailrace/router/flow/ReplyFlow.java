@@ -102,7 +102,8 @@ final class ReplyFlow extends RedeliveryFlow {
     private Plan planOnLane(DecodedRecord reply, Place place) {
         LaneKey lane = laneOf(reply);
         if (reply.kind() == RecordKind.BEHIND
-                && task.lanes.mustReject(lane, LaneRow.fresh(place, reply.record()), stopsKey(reply), task.now())) {
+                && task.lanes.mustReject(
+                        lane, LaneRow.fresh(place, reply.record()), () -> stopsKey(reply), task.now())) {
             OutgoingRecord row = RouterRecords.redelivery(
                     reply.record(), redeliveryTopic, RecordKind.REDELIVERY, place, reply.revision());
             return dispatch(RouterRecords.rejection(row, Reason.LANE_OVERFLOW, OVERFLOW, FailureStage.LANE.text()));
@@ -123,7 +124,6 @@ final class ReplyFlow extends RedeliveryFlow {
                         : plan;
             // A row that died at its first attempt was never on a lane, and gets its dead letter too.
             case DEAD -> result == LaneEventResult.STALE ? plan : withDeadLetter(reply, place, plan);
-            case REPLAY -> repair.onReplay(lane, place, reply).and(plan);
             default -> plan;
         };
     }
@@ -254,22 +254,12 @@ final class ReplyFlow extends RedeliveryFlow {
             if (isGone && dead.revision() == stored.status().revision() + 1) {
                 return plan;
             }
-            if (hasDeadLetter(dead, stored)) {
+            // The dead letter was written in the transaction that marked the row as stopped.
+            if (stored.status().revision() == dead.revision()) {
                 return plan;
             }
         }
         return deadLetter(dead).and(plan).then(() -> markFinished(dead, dead.revision() - 1));
-    }
-
-    /**
-     * The dead letter of a row that stops its key is written in the transaction that marks the row as stopped. Without
-     * transactions a crash can lose it, but then its reply is read again. A later reply only answers a check.
-     */
-    private boolean hasDeadLetter(DecodedRecord dead, LaneRow stopped) {
-        boolean mayAnswerCheck = !isEventChannel || dead.record().headers().has(PayloadForm.OMITTED);
-        boolean isLater =
-                mayAnswerCheck && dead.record().offset() > stopped.record().offset();
-        return (task.isTransactional || isLater) && stopped.status().revision() == dead.revision();
     }
 
     private Plan deadLetter(DecodedRecord dead) {

@@ -1,7 +1,13 @@
 package io.tailrace.router.flow;
 
 import io.tailrace.broker.store.RawRecord;
+import io.tailrace.contract.SafeText;
+import io.tailrace.contract.header.CommitTime;
+import io.tailrace.contract.header.HeaderName;
+import io.tailrace.contract.header.Mark;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.contract.record.ControlAction;
+import io.tailrace.contract.record.RecordKind;
 import io.tailrace.router.decode.MalformedRecord;
 import io.tailrace.router.decode.RecordDecoder;
 import io.tailrace.router.lane.ByteStore;
@@ -9,9 +15,9 @@ import io.tailrace.router.lane.WorkBudget;
 import io.tailrace.router.metrics.TaskLaneMetrics;
 import io.tailrace.router.output.OutgoingRecord;
 import io.tailrace.router.state.ClockRollbackDetector;
-import io.tailrace.router.state.DueClock;
 import io.tailrace.router.state.DueEntry;
 import io.tailrace.router.state.DueIndex;
+import io.tailrace.router.state.SourceClock;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
@@ -57,7 +63,7 @@ public final class TaskRouter {
     private final EventFlow events;
     private final CommandFlow commands;
     private final ReplyFlows subscriptions;
-    private final DueClock dueClock;
+    private final TaskLaneMetrics taskMetrics;
     private final ClockRollbackDetector rollbackDetector;
     private final Topics topics;
     private BooleanSupplier isOutputFull = () -> false;
@@ -77,20 +83,12 @@ public final class TaskRouter {
         this.events = new EventFlow(task);
         this.subscriptions = new ReplyFlows(task, context);
         this.commands = new CommandFlow(task, subscriptions);
-        this.dueClock = task.dueIndex.clock();
+        this.taskMetrics = taskMetrics;
         this.rollbackDetector = new ClockRollbackDetector(stores.history());
         this.topics = context.topics();
         handlers.put(topics.rawEvents(), new TopicHandler(events::onRawRecord, events.attempts::onMalformed));
         handlers.put(topics.rawCommands(), new TopicHandler(commands::onRawRecord, commands::onMalformed));
         handlers.put(topics.retry(Topics.EVENTS), new TopicHandler(this::onRetryRecord, events.attempts::onMalformed));
-    }
-
-    /**
-     * Requests a repair of the lanes before the first record or tick. Needed if the stores are not written in
-     * transactions.
-     */
-    public void repairOnStart() {
-        task.isTransactional = false;
     }
 
     /** Sets the condition under which a record or tick leaves further due rows until after the next commit. */
@@ -101,9 +99,7 @@ public final class TaskRouter {
     public void process(RawRecord record) {
         beforeProcessing();
         TopicHandler handler = handlers.computeIfAbsent(record.topic(), this::replyHandler);
-        if (dueClock.isCatchingUp()) {
-            followBacklog(record);
-        }
+        advanceSourceClock(record);
         WorkBudget budget = budget(ROWS_PER_RECORD, MILLIS_PER_RECORD);
         fire(budget);
         Plan plan = task.planOrReject(
@@ -111,6 +107,7 @@ public final class TaskRouter {
                 () -> handler.plan().apply(record),
                 bug -> handler.reject().apply(RecordDecoder.internalError(record, bug)));
         plan.execute(task.output, budget);
+        afterProcessing();
     }
 
     /** Serves every subscription that replies, even one that only other routers are configured with. */
@@ -126,27 +123,58 @@ public final class TaskRouter {
     }
 
     private Plan onRetryRecord(RawRecord record) {
+        if (isReleaseRequest(record)) {
+            return Plan.run(() -> release(record));
+        }
         return ReplyFlows.isForgetRequest(record)
                 ? Plan.run(() -> subscriptions.forget(record))
                 : events.onRetryRecord(record);
     }
 
-    private void followBacklog(RawRecord record) {
+    /** Whether a record on the retry topic of events comes from {@code commands release}. */
+    private static boolean isReleaseRequest(RawRecord record) {
+        return record.is(RecordKind.CONTROL)
+                && record.text(HeaderName.CONTROL).equals(ControlAction.FORGET.text())
+                && record.has(HeaderName.CE_SOURCE)
+                && !record.has(HeaderName.CE_ID);
+    }
+
+    private void release(RawRecord request) {
+        String source = request.text(HeaderName.CE_SOURCE);
+        task.dueIndex.clock(source).setSendsMarks(false);
+        LOG.info(
+                "Scheduled commands no longer wait for the engine of their source, as an operator requested: source={}"
+                        + " partition={}",
+                SafeText.of(source),
+                request.partition());
+    }
+
+    /** An event says nothing about commands, because its topic may be read ahead. */
+    private void advanceSourceClock(RawRecord record) {
         boolean isCommand = record.topic().equals(topics.rawCommands());
-        if (isCommand || record.topic().equals(topics.rawEvents())) {
+        if (isCommand || (record.topic().equals(topics.rawEvents()) && task.dueIndex.isCatchingUp())) {
             long now = task.now();
-            dueClock.onRecordRead(CommandFlow.committedAt(record, now), isCommand, now);
+            // Rounded down, so that a command waits for all that was committed in the millisecond before its time.
+            long committed = CommitTime.of(record.headers()).orElse(now);
+            SourceClock clock = task.dueIndex.clock(record.text(HeaderName.CE_SOURCE));
+            clock.onBacklogRead(committed, now);
+            if (isCommand) {
+                clock.onCommandRead(committed);
+            }
+            if (isCommand && Mark.is(record.headers())) {
+                clock.setSendsMarks(true);
+            }
         }
     }
 
     /** Call before the next record or tick if the task was kept from reading its input. */
     public void onInputDelayed() {
-        dueClock.onInputDelayed(task.now());
+        task.dueIndex.onInputDelayed(task.now());
     }
 
     /** The time of the next tick in epoch milliseconds; {@link #NOTHING_DUE} if nothing is scheduled. */
     public long nextDue() {
-        return Math.min(dueClock.nextAt(), task.stopChecks.nextAt(task.now()));
+        return Math.min(task.dueIndex.nextAt(), task.stopChecks.nextAt(task.now()));
     }
 
     /** Fires due timers and commands, within the budget of one tick. */
@@ -156,6 +184,12 @@ public final class TaskRouter {
         fire(budget);
         task.stopChecks.run(
                 task.now(), budget, stop -> commands.onStopCheckDue(stop).execute(task.output, budget));
+        afterProcessing();
+    }
+
+    private void afterProcessing() {
+        task.dueIndex.storeClocks();
+        taskMetrics.setAwaitedSources(task.dueIndex.awaitedSources());
     }
 
     /**
@@ -179,23 +213,13 @@ public final class TaskRouter {
     }
 
     private void initialize(long now) {
-        task.dueIndex.initialize();
-        dueClock.onTaskOpened(now);
-        if (!task.isTransactional) {
-            int repaired = task.lanes.repair(now);
-            if (repaired > 0) {
-                LOG.warn(
-                        "The router's queues of waiting rows were inconsistent after a crash and"
-                                + " are repaired; some of their rows may be delivered twice: lanes={}",
-                        repaired);
-            }
-        }
+        task.dueIndex.initialize(now);
         subscriptions.start();
     }
 
     private void fire(WorkBudget budget) {
         long now = task.now();
-        dueClock.fire(now, budget, due -> {
+        task.dueIndex.fire(now, budget, due -> {
             if (due instanceof DueEntry.LaneTimer wake) {
                 onLaneTimer(wake, now, budget);
             } else {

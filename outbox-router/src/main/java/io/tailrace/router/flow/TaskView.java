@@ -35,8 +35,6 @@ final class TaskView {
     final FinishedRevisions finished;
     final ByteStore history;
     final Consumer<OutgoingRecord> output;
-    /** Otherwise a crash can keep the marker of a stopped key, and lose the dead letter that was sent with it. */
-    boolean isTransactional = true;
 
     private final InstantSource clock;
     private final RowWatch watch;

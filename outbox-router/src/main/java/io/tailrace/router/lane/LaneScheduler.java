@@ -7,6 +7,7 @@ import io.tailrace.contract.record.Place;
 import io.tailrace.router.lane.LaneEvent.Kind;
 import io.tailrace.router.lane.LaneStateMachine.Transition;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -57,17 +58,17 @@ public final class LaneScheduler {
     /**
      * Whether an incoming row must be rejected because the lane is full and its head cannot be evicted.
      *
-     * @param stopsKey whether this row's dead letter would stop its key
+     * @param stopsKey whether this row's dead letter would stop its key; asked only if the lane is full
      * @param now epoch milliseconds
      */
-    public boolean mustReject(LaneKey key, LaneRow row, boolean stopsKey, long now) {
+    public boolean mustReject(LaneKey key, LaneRow row, BooleanSupplier stopsKey, long now) {
         LaneChange view = LaneChange.of(store, key, now);
         Lane lane = view.lane();
         if (lane == null || !lane.plus(1, row.bytes()).exceeds(limits)) {
             return false;
         }
         LaneRow head = view.head();
-        boolean keepsHead = head.state() == RowState.STOPPED || (stopsKey && awaitsRetry(head, now));
+        boolean keepsHead = head.state() == RowState.STOPPED || (awaitsRetry(head, now) && stopsKey.getAsBoolean());
         return keepsHead && view.row(row.place()) == null;
     }
 
@@ -164,11 +165,6 @@ public final class LaneScheduler {
         }
         change.write();
         return change.lane() == null;
-    }
-
-    /** Repairs the lanes after a crash without transactions. Returns the number of inconsistent lanes. */
-    public int repair(long now) {
-        return store.rebuild(now);
     }
 
     /** Reschedules a fired timer whose rows currently have no dispatcher. */
@@ -336,7 +332,8 @@ public final class LaneScheduler {
         }
         boolean isFirst = row.place().compareTo(lane.head()) < 0;
         boolean wasInFlight = stored != null && stored.state() == RowState.DISPATCHED;
-        if (stored == null && !isFirst && !hasFailed(change.head())) {
+        // The marker of a row that has overflowed must not cost the head its attempts too.
+        if (stored == null && !isFirst && (!hasFailed(change.head()) || row.state() == RowState.STOPPED)) {
             lane = lane.plusBacklog(1, row.bytes());
         }
         change.setLane(lane.plus(stored == null ? 1 : 0, row.bytes() - (stored == null ? 0 : stored.bytes()))

@@ -2,14 +2,10 @@ package io.tailrace.router.lane;
 
 import io.tailrace.broker.store.ByteReader;
 import io.tailrace.broker.store.LaneKey;
-import io.tailrace.broker.store.RowState;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Place;
 import io.tailrace.router.decode.InputLimits;
 import io.tailrace.router.metrics.TaskLaneMetrics;
-import java.util.LongSummaryStatistics;
-import java.util.Objects;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiPredicate;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -21,7 +17,6 @@ import org.jspecify.annotations.Nullable;
 public final class LaneStore {
 
     private static final int SCAN_BATCH_SIZE = 1_000;
-    private static final Place FIRST = new Place(0, 0);
     private static final Place LAST = Place.unpacked(Long.MAX_VALUE);
 
     private final ByteStore lanes;
@@ -163,51 +158,6 @@ public final class LaneStore {
 
     private static int stoppedKeys(@Nullable Lane lane) {
         return lane != null && lane.isStopped() ? 1 : 0;
-    }
-
-    /**
-     * Rebuilds all lanes from their rows, and wakes them now. With {@code router.guarantee: at-least-once} a crash can keep the writes to
-     * one changelog and lose those to another. No stored row is lost; a row that had left may be dispatched again.
-     *
-     * @return the number of lanes whose row count was wrong
-     */
-    int rebuild(long now) {
-        AtomicInteger repaired = new AtomicInteger();
-        visit((key, lane) -> {
-            moveTimer(key, lane.wakeAt(), Lane.NEVER);
-            if (first(key, FIRST, any -> true) == null) {
-                replace(key, lane, null, now);
-                repaired.incrementAndGet();
-            }
-            return true;
-        });
-        LaneKey key = rows.find(ByteStore.START, null, LaneStore::keyOf);
-        while (key != null) {
-            Lane before = lane(key);
-            Lane rebuilt = before == null
-                    ? fromRows(key, now, Lane.Backlog.NONE)
-                    : fromRows(key, before.blockedSince(), before.backlog());
-            replace(key, before, rebuilt.withWakeAt(now), now);
-            timers.add(key, now);
-            if (before == null || before.rows() != rebuilt.rows()) {
-                repaired.incrementAndGet();
-            }
-            key = rows.find(ByteStore.after(key.rowKey(LAST)), null, LaneStore::keyOf);
-        }
-        return repaired.get();
-    }
-
-    private Lane fromRows(LaneKey key, long since, Lane.Backlog backlog) {
-        Place head = Objects.requireNonNull(first(key, FIRST, any -> true)).place();
-        LongSummaryStatistics sizes = new LongSummaryStatistics();
-        AtomicInteger inFlight = new AtomicInteger();
-        first(key, head, row -> {
-            sizes.accept(row.bytes());
-            inFlight.addAndGet(row.state() == RowState.DISPATCHED ? 1 : 0);
-            return false;
-        });
-        Lane.DispatchWindow window = new Lane.DispatchWindow(false, head, inFlight.get());
-        return new Lane(head, window, (int) sizes.getCount(), sizes.getSum(), Lane.NEVER, since, backlog);
     }
 
     private static LaneKey keyOf(ByteStore.Entry entry) {

@@ -42,6 +42,9 @@ public final class RouterMetrics {
     /** Bucket bounds must be positive, so 0.5 is the bucket for zero attempts. */
     private static final double[] ATTEMPT_BUCKETS = {0.5, 1, 2, 3, 5, 10, 20};
 
+    /** Longer than a takeover, so that the history has no entry for each deployment. */
+    private static final Duration USUAL_WAIT_FOR_ENGINE = Duration.ofSeconds(30);
+
     private final MeterRegistry registry;
     private final Activity activity;
     private final Timer commitToRouted;
@@ -120,6 +123,17 @@ public final class RouterMetrics {
                 .description("1 for each subscription whose retries and dead letters wait for its topics")
                 .register(registry);
         this.clock = clock;
+        activity.watchAwaitedSources(this::awaitedSources);
+    }
+
+    private List<String> awaitedSources() {
+        long longAgo = clock.millis() - USUAL_WAIT_FOR_ENGINE.toMillis();
+        return tasks.stream()
+                .flatMap(task -> task.awaitedSources().entrySet().stream())
+                .filter(wait -> wait.getValue() < longAgo)
+                .map(Map.Entry::getKey)
+                .distinct()
+                .toList();
     }
 
     /** Returns the gauges of a channel's dead letters. The first call registers them, and the channel's counters. */

@@ -26,12 +26,23 @@ public final class TaskLaneMetrics {
     /** The number of blocked keys by the instant at which they were blocked. */
     private final ConcurrentSkipListMap<Long, Integer> keysByBlockedAt = new ConcurrentSkipListMap<>();
 
+    private volatile Map<String, Long> awaitedSources = Map.of();
+
     TaskLaneMetrics(Timer blocked) {
         this.blocked = blocked;
     }
 
     public void commands(long count) {
         commands.set(count);
+    }
+
+    /** @param sources for whose engines overdue commands wait, each with the earliest due time */
+    public void setAwaitedSources(Map<String, Long> sources) {
+        awaitedSources = sources;
+    }
+
+    Map<String, Long> awaitedSources() {
+        return awaitedSources;
     }
 
     public void onKeyBlocked(long blockedAt) {

@@ -183,6 +183,14 @@ public final class RecordRedactor {
         if (record.value() != null) {
             headers.put(PayloadForm.OMITTED);
         }
+        // A replay that lacks its secrets keeps the count of its dead letter.
+        if (Topics.isSubscriptionName(channel)
+                && !record.headers().has(PayloadForm.OMITTED)
+                && record.headers().entries().stream().allMatch(entry -> entry.value() != null)) {
+            int nulls =
+                    paths.countNullSecrets(record.value(), record.headers().textOrNull(CONTENT_TYPE), record.headers());
+            headers.putIfPresent(HeaderName.NULL_SECRETS, nulls == 0 ? null : Integer.toString(nulls));
+        }
         return new RawRecord(record.topic(), record.partition(), record.offset(), record.key(), null, headers.build());
     }
 

@@ -3,6 +3,7 @@ package io.tailrace.router.routing;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
+import io.tailrace.contract.header.KeyPurpose;
 import io.tailrace.contract.header.Received;
 import io.tailrace.contract.header.VerbatimHeaders;
 import io.tailrace.contract.name.RowName;
@@ -11,7 +12,6 @@ import io.tailrace.contract.record.Reason;
 import io.tailrace.contract.record.SchemaWait;
 import io.tailrace.contract.retry.ErrorDetails;
 import io.tailrace.contract.retry.RetryPolicy;
-import io.tailrace.contract.route.OnDeadLetter;
 import io.tailrace.contract.route.PartitionKey;
 import io.tailrace.router.decode.DecodedRecord;
 import io.tailrace.router.output.OutgoingRecord;
@@ -45,7 +45,7 @@ public final class RoutingDecider {
     private final Supplier<RoutingTable> routes;
     private final DestinationLookup destinations;
     private final ContractCheck contracts;
-    private final List<SubscriptionConfig> subscriptions;
+    private final Supplier<List<SubscriptionConfig>> subscriptions;
 
     /** Creates a decider without contracts. */
     public RoutingDecider(Supplier<RoutingTable> routes, DestinationLookup destinations) {
@@ -54,16 +54,16 @@ public final class RoutingDecider {
 
     /** @param routes read once per decision, so that no decision mixes old and new routes */
     public RoutingDecider(Supplier<RoutingTable> routes, DestinationLookup destinations, ContractCheck contracts) {
-        this(routes, destinations, contracts, List.of());
+        this(routes, destinations, contracts, List::of);
     }
 
-    /** @param subscriptions their {@code halt-key} applies to the received events that they take */
+    /** @param subscriptions asked only for a dead letter that its route lets continue, because that may read Kafka */
     public RoutingDecider(
             Supplier<RoutingTable> routes,
             DestinationLookup destinations,
             ContractCheck contracts,
-            List<SubscriptionConfig> subscriptions) {
-        this.subscriptions = List.copyOf(subscriptions);
+            Supplier<List<SubscriptionConfig>> subscriptions) {
+        this.subscriptions = subscriptions;
         this.contracts = contracts;
         this.routes = routes;
         this.destinations = destinations;
@@ -155,8 +155,8 @@ public final class RoutingDecider {
     }
 
     /**
-     * Whether a dead letter of this event stops its key. Uses only headers, so it also works for malformed records. An
-     * invalid name gets the default setting.
+     * Whether a dead letter of this event stops its key, because its route or a subscription that takes it asks for that.
+     * Uses only headers, so it also works for malformed records. An invalid name gets the default setting.
      */
     public boolean stopsKey(Headers event) {
         Optional<RowName> name =
@@ -164,13 +164,12 @@ public final class RoutingDecider {
         int version = name.map(each ->
                         each.version(event.intValue(HeaderName.CE_EVENTVERSION)).orElse(1))
                 .orElse(1);
-        // A received event has no other readers than the subscriptions.
-        return routes.get().onDeadLetter(name, version) == OnDeadLetter.HALT_KEY
+        boolean asksForOrder = KeyPurpose.eventAsksForOrder(event);
+        return routes.get().onDeadLetter(name, version).stopsKey(asksForOrder)
                 || (name.isPresent()
-                        && Received.of(event).isPresent()
-                        && subscriptions.stream()
-                                .anyMatch(each -> each.onDeadLetter() == OnDeadLetter.HALT_KEY
-                                        && each.takes(name.get(), version)));
+                        && subscriptions.get().stream()
+                                .anyMatch(each ->
+                                        each.onDeadLetter().stopsKey(asksForOrder) && each.takes(name.get(), version)));
     }
 
     /** Whether there is evidence that the registry wants fields of this event encrypted, which no dead letter may show. */

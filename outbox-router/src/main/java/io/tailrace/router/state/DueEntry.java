@@ -4,12 +4,18 @@ import io.tailrace.broker.store.LaneKey;
 import io.tailrace.broker.store.RawRecord;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.record.Place;
+import org.jspecify.annotations.Nullable;
 
 /** An entry in the router's index of due times: a scheduled command, or the timer of a key's queue of waiting rows. */
 public sealed interface DueEntry {
 
     /** The due time in epoch milliseconds. */
     long at();
+
+    /** The source by whose clock the entry falls due; null for the router's clock. */
+    default @Nullable String orderedBy() {
+        return null;
+    }
 
     /** A timer at which a lane is checked for due rows. */
     record LaneTimer(long at, LaneKey lane) implements DueEntry {}
@@ -33,6 +39,12 @@ public sealed interface DueEntry {
 
         Command at(long instant) {
             return new Command(instant, seq, revision, rowId, record);
+        }
+
+        /** A command without a key has no order to keep. */
+        @Override
+        public @Nullable String orderedBy() {
+            return record.has(HeaderName.CE_PARTITIONKEY) && !seq.equals(DEFERRED_SEQ) ? source() : null;
         }
 
         String source() {

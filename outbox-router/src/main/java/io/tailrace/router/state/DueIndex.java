@@ -3,14 +3,18 @@ package io.tailrace.router.state;
 import io.tailrace.broker.store.ByteReader;
 import io.tailrace.broker.store.ByteWriter;
 import io.tailrace.broker.store.LaneKey;
+import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.router.lane.ByteStore;
 import io.tailrace.router.lane.LaneTimers;
 import io.tailrace.router.lane.WorkBudget;
 import java.util.ArrayList;
-import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.Predicate;
@@ -18,32 +22,23 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A persistent index of scheduled commands and lane timers, ordered by due time. It keeps two lower bounds in memory
- * and rebuilds them when it is opened:
- *
- * <ul>
- * <li>{@code cursor}: no entry sorts before it. Scans start there to avoid thousands of tombstones.
- * <li>{@code nextAt}: nothing is due before it. After a removal it can be too early, which the next scan corrects.
- * </ul>
+ * A persistent index of scheduled commands and lane timers, ordered by due time. A command with an ordering key falls due
+ * by the {@link SourceClock} of its database, and every other entry by the router's clock. Each clock has a
+ * {@link DueScan} of its own, so an entry that waits for one clock holds up no entry of another.
  *
  * <p>For use by one stream thread at a time.
  */
 public final class DueIndex implements LaneTimers {
-
-    /** Large enough to amortize the seek, small enough to discard when the budget runs out. */
-    private static final int SCAN_BATCH_SIZE = 64;
 
     /** Returned by {@link #nextAt()} when the index is empty. */
     public static final long NOTHING_DUE = Long.MAX_VALUE;
 
     private final ByteStore store;
     private final HistorySection pointers;
-    private final DueClock clock;
+    private final HistorySection storedClocks;
+    private final Map<String, SourceClock> clocks = new TreeMap<>();
     private final LongConsumer countListener;
-    private final Scan fullScan = new Scan();
-
-    /** Used only while due commands are delayed; it skips them. */
-    private final Scan timerScan = new Scan();
+    private final DueScan routerScan;
 
     private long commandCount;
 
@@ -57,18 +52,6 @@ public final class DueIndex implements LaneTimers {
         }
     }
 
-    private static final class Scan {
-        Bytes cursor = ByteStore.START;
-        long nextAt = Long.MIN_VALUE;
-
-        void include(Bytes position, long at) {
-            if (isBefore(position, cursor)) {
-                cursor = position;
-            }
-            nextAt = Math.min(nextAt, at);
-        }
-    }
-
     /**
      * @param history stores the pointers from rows to their index entries
      * @param countListener receives the number of scheduled commands whenever it changes
@@ -76,34 +59,86 @@ public final class DueIndex implements LaneTimers {
     public DueIndex(ByteStore store, ByteStore history, LongConsumer countListener) {
         this.store = store;
         this.pointers = new HistorySection(history, HistorySection.Section.SCHEDULED_COMMANDS);
-        pointers.forEachValue(value -> commandCount++);
+        this.storedClocks = new HistorySection(history, HistorySection.Section.QUEUE_POSITION);
+        this.routerScan = new DueScan(store, this::followsRouterClock);
+        pointers.forEachValue(value -> {
+            commandCount++;
+            clock(value.readString());
+        });
         this.countListener = countListener;
-        this.clock = new DueClock(this, history);
         countListener.accept(commandCount);
+    }
+
+    /** A command of an older release may have no pointer, so its source becomes known only here. */
+    private boolean followsRouterClock(DueEntry entry) {
+        return scanOf(entry).equals(routerScan);
+    }
+
+    private DueScan scanOf(DueEntry entry) {
+        String source = entry.orderedBy();
+        return source == null ? routerScan : clock(source).scan;
     }
 
     /**
      * Removes the leftovers of an older release: pointers to fired entries, and commands that are never due. The latter
      * run only after a change to their row, which adds a new entry. Call once, before firing.
      */
-    public void initialize() {
+    public void initialize(long now) {
         Bytes from = DueCodec.first(NOTHING_DUE);
-        for (List<ByteStore.Entry> found = store.scanFrom(from, SCAN_BATCH_SIZE);
+        for (List<ByteStore.Entry> found = store.scanFrom(from, DueScan.BATCH_SIZE);
                 !found.isEmpty();
-                found = store.scanFrom(from, SCAN_BATCH_SIZE)) {
+                found = store.scanFrom(from, DueScan.BATCH_SIZE)) {
             found.forEach(entry -> store.delete(entry.key()));
             from = ByteStore.after(found.get(found.size() - 1).key());
         }
-        List<ByteStore.Entry> first = store.scanFrom(fullScan.cursor, 1);
+        List<ByteStore.Entry> first = store.scanFrom(ByteStore.START, 1);
         long earliest =
                 first.isEmpty() ? NOTHING_DUE : DueCodec.instant(first.get(0).key());
         findPointers(position -> position.at() < earliest).forEach(this::deletePointer);
-        fullScan.nextAt = earliest;
+        routerScan.startAt(earliest);
+        // An older release stored one such instant for all sources.
+        long queuedUpTo = storedClocks.instant();
+        for (SourceClock clock : clocks.values()) {
+            clock.onTaskOpened(earliest, now);
+            if (queuedUpTo != 0) {
+                clock.onCommandRead(queuedUpTo);
+            }
+        }
+        if (queuedUpTo != 0) {
+            storedClocks.setInstant(0);
+        }
     }
 
-    /** Decides up to which instant commands are fired. */
-    public DueClock clock() {
-        return clock;
+    /** Returns the clock of a source, by its {@code ce_source}. Call {@link #storeClocks} after changing it. */
+    public SourceClock clock(String source) {
+        return clocks.computeIfAbsent(source, any -> new SourceClock(source, store, storedClocks));
+    }
+
+    /** Call it at the end of each record and tick. */
+    public void storeClocks() {
+        clocks.values().forEach(SourceClock::store);
+    }
+
+    /** Whether a source without marks reads a backlog. */
+    public boolean isCatchingUp() {
+        for (SourceClock clock : clocks.values()) {
+            if (clock.isCatchingUp()) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** Call it if the task was kept from reading its input. */
+    public void onInputDelayed(long now) {
+        clocks.values().forEach(clock -> clock.onInputDelayed(now));
+    }
+
+    /** The sources for whose marks overdue commands wait, each with the earliest due time. */
+    public Map<String, Long> awaitedSources() {
+        Map<String, Long> awaited = new HashMap<>();
+        clocks.forEach((source, clock) -> clock.waitsSince().ifPresent(since -> awaited.put(source, since)));
+        return awaited;
     }
 
     /** Schedules a command. It replaces an entry of the same row. */
@@ -115,10 +150,11 @@ public final class DueIndex implements LaneTimers {
             countListener.accept(++commandCount);
         } else if (!previous.equals(position)) {
             store.delete(previous);
+            clock(source).scan.onRemoved();
         }
         pointers.put(pointerKey(source, command.rowId()), pointerValue(source, position));
         store.put(position, DueCodec.value(command.record()));
-        fullScan.include(position, command.at());
+        scanOf(command).onAdded(position, command.at());
     }
 
     /** Removes the scheduled command of a row, if any. */
@@ -126,6 +162,7 @@ public final class DueIndex implements LaneTimers {
         Bytes position = positionOf(source, rowId);
         if (position != null) {
             store.delete(position);
+            clock(source).scan.onRemoved();
             deletePointer(new EntryPointer(source, position));
         }
     }
@@ -134,11 +171,17 @@ public final class DueIndex implements LaneTimers {
      * Whether an existing entry of the same row makes this command redundant.
      *
      * @param isFromTable true if the due time comes from the row's table. An executor's {@code early} reply may predate the
-     *     last change, so it never postpones a command.
+     *     last change, so it never postpones a command. Nor does it take a command away from its source's marks.
      */
     public boolean isRedundant(DueEntry.Command command, boolean isFromTable) {
         DueCodec.Position stored = storedPosition(command);
-        return stored != null && (stored.revision() > command.revision() || (!isFromTable && hasEarlierEntry(command)));
+        if (stored == null || stored.revision() != command.revision()) {
+            return stored != null && stored.revision() > command.revision();
+        }
+        boolean awaitsMark = !stored.seq().equals(DueEntry.Command.DEFERRED_SEQ)
+                && command.record().has(HeaderName.CE_PARTITIONKEY)
+                && clock(command.source()).sendsMarks();
+        return !isFromTable && (awaitsMark || stored.at() <= command.at());
     }
 
     /** Whether the row has an entry of the same revision that fires no later than this command. */
@@ -215,8 +258,7 @@ public final class DueIndex implements LaneTimers {
     public void add(LaneKey key, long at) {
         Bytes position = DueCodec.position(key, at);
         store.put(position, DueCodec.value(null));
-        fullScan.include(position, at);
-        timerScan.include(position, at);
+        routerScan.onAdded(position, at);
     }
 
     @Override
@@ -224,75 +266,32 @@ public final class DueIndex implements LaneTimers {
         store.delete(DueCodec.position(key, at));
     }
 
-    /** A lower bound of the next due time; {@link #NOTHING_DUE} if the index is empty. */
+    /** When {@link #fire} is to be called next; {@link #NOTHING_DUE} if no entry waits for the router's clock. */
     public long nextAt() {
-        return fullScan.nextAt;
-    }
-
-    /** No lane is due before this instant. */
-    long nextWakeAt() {
-        return timerScan.nextAt;
-    }
-
-    /** Whether an entry may be due. Does not read the store. */
-    public boolean isDue(long now) {
-        return fullScan.nextAt <= now;
+        long next = routerScan.nextAt();
+        for (SourceClock clock : clocks.values()) {
+            next = Math.min(next, clock.nextAt());
+        }
+        return next;
     }
 
     /**
-     * Fires due entries in order, within the budget. Each is removed before its action runs. Entries that an action
-     * adds can fire in the same call.
+     * Fires the due entries of each clock in order, within the budget. Each is removed before its action runs. Entries that
+     * an action adds can fire in the same call.
      *
      * @param now epoch milliseconds
      */
     public void fire(long now, WorkBudget budget, Consumer<DueEntry> action) {
-        fire(fullScan, now, budget, action);
-    }
-
-    /** Like {@link #fire}, but leaves commands in the index. */
-    void fireLaneTimers(long now, WorkBudget budget, Consumer<DueEntry> action) {
-        if (isBefore(timerScan.cursor, fullScan.cursor)) {
-            timerScan.cursor = fullScan.cursor;
-        }
-        fire(timerScan, now, budget, action);
-    }
-
-    private void fire(Scan scan, long now, WorkBudget budget, Consumer<DueEntry> action) {
-        // Usually one entry is due, and the second gives the next due time.
-        for (int size = 2; scan.nextAt <= now; size = Math.min(4 * size, SCAN_BATCH_SIZE)) {
-            List<ByteStore.Entry> entries = store.scanFrom(scan.cursor, size);
-            // Recompute the bound from the entry at which the scan stops and from the entries that actions add.
-            scan.nextAt = NOTHING_DUE;
-            for (ByteStore.Entry entry : entries) {
-                DueEntry due = DueCodec.decode(entry.key(), entry.value());
-                if (due.at() > now || !budget.tryAcquire()) {
-                    scan.nextAt = Math.min(scan.nextAt, due.at());
-                    return;
-                }
-                scan.cursor = ByteStore.after(entry.key());
-                if (scan == fullScan || due instanceof DueEntry.LaneTimer) {
-                    store.delete(entry.key());
-                    if (due instanceof DueEntry.Command command) {
-                        deletePointer(new EntryPointer(command.source(), entry.key()));
-                    }
-                    action.accept(due);
-                }
-                if (scan.nextAt <= now || isLast(entry, entries, size)) {
-                    // Read again: an added entry is due and may sort before the next one in this batch, or more entries
-                    // may follow the batch.
-                    scan.nextAt = Math.min(scan.nextAt, due.at());
-                    break;
-                }
+        BiConsumer<Bytes, DueEntry> removeAndFire = (position, due) -> {
+            store.delete(position);
+            if (due instanceof DueEntry.Command command) {
+                deletePointer(new EntryPointer(command.source(), position));
             }
+            action.accept(due);
+        };
+        routerScan.run(now, now, budget, removeAndFire);
+        for (SourceClock clock : clocks.values()) {
+            clock.fire(now, budget, removeAndFire);
         }
-    }
-
-    @SuppressWarnings("ReferenceEquality") // Equal entries may stand in several places.
-    private static boolean isLast(ByteStore.Entry entry, List<ByteStore.Entry> entries, int size) {
-        return entries.size() == size && entry == entries.get(size - 1);
-    }
-
-    private static boolean isBefore(Bytes left, Bytes right) {
-        return Arrays.compareUnsigned(left.array(), right.array()) < 0;
     }
 }

@@ -6,7 +6,6 @@ import io.tailrace.broker.offsets.CheckpointWriter;
 import io.tailrace.broker.offsets.OffsetCheckpoint;
 import io.tailrace.contract.BackgroundLoop;
 import io.tailrace.contract.Health.State;
-import io.tailrace.contract.config.RouterConfig.Guarantee;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.router.destination.DestinationMonitor;
 import io.tailrace.router.destination.IntakeGate;
@@ -114,9 +113,7 @@ public final class RunningTopology implements AutoCloseable {
         try {
             // Kafka Streams has locked the directory by now.
             operations.forEach(topic -> stateDirectory.bindTo(topic.topicId(), streams::cleanUp));
-            if (config.router().guarantee() == Guarantee.EXACTLY_ONCE) {
-                stateDirectory.discardAfterCrash(streams::cleanUp);
-            }
+            stateDirectory.discardAfterCrash(streams::cleanUp);
             streams.start();
         } catch (RuntimeException e) {
             closeStreams(CloseOptions.timeout(Duration.ZERO));

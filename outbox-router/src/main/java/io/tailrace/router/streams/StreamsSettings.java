@@ -4,7 +4,6 @@ import io.tailrace.broker.client.ClientSettings;
 import io.tailrace.broker.client.KafkaTimeouts;
 import io.tailrace.broker.topic.TopicSpec;
 import io.tailrace.contract.config.RouterConfig;
-import io.tailrace.contract.config.RouterConfig.Guarantee;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.router.topology.CommitPacer;
 import io.tailrace.router.topology.RouterTopology;
@@ -52,7 +51,7 @@ public final class StreamsSettings {
      * Lingering adds no latency in a transaction: records are invisible until the commit, which flushes at once.
      * Sending earlier would only cost more requests.
      */
-    private static final int LINGER_MILLIS_IN_TRANSACTION = 100;
+    private static final int LINGER_MILLIS = 100;
 
     /** Kafka Streams warns unless this is on, even without global stores. As text, because the constant is deprecated. */
     private static final String GLOBAL_HANDLER_CONFIG = "processing.exception.handler.global.enabled";
@@ -64,17 +63,27 @@ public final class StreamsSettings {
         Properties settings = new Properties();
         settings.putAll(ClientSettings.admin(config.kafka()));
         settings.putAll(Map.of(
-                StreamsConfig.APPLICATION_ID_CONFIG, config.namespace().routerApplicationId(),
-                StreamsConfig.PROCESSING_GUARANTEE_CONFIG, guarantee(router.guarantee()),
-                StreamsConfig.COMMIT_INTERVAL_MS_CONFIG, commitMillis(router),
-                StreamsConfig.POLL_MS_CONFIG, POLL_MILLIS,
-                StreamsConfig.NUM_STREAM_THREADS_CONFIG, router.threads(),
-                StreamsConfig.STATE_DIR_CONFIG, router.stateDirectory().toString(),
-                StreamsConfig.STATESTORE_CACHE_MAX_BYTES_CONFIG, 0L,
-                StreamsConfig.ROCKSDB_CONFIG_SETTER_CLASS_CONFIG, BoundedRocksDbConfig.class,
-                StreamsConfig.REPLICATION_FACTOR_CONFIG, config.topics().replication(),
+                StreamsConfig.APPLICATION_ID_CONFIG,
+                config.namespace().routerApplicationId(),
+                StreamsConfig.PROCESSING_GUARANTEE_CONFIG,
+                StreamsConfig.EXACTLY_ONCE_V2,
+                StreamsConfig.COMMIT_INTERVAL_MS_CONFIG,
+                commitMillis(router),
+                StreamsConfig.POLL_MS_CONFIG,
+                POLL_MILLIS,
+                StreamsConfig.NUM_STREAM_THREADS_CONFIG,
+                router.threads(),
+                StreamsConfig.STATE_DIR_CONFIG,
+                router.stateDirectory().toString(),
+                StreamsConfig.STATESTORE_CACHE_MAX_BYTES_CONFIG,
+                0L,
+                StreamsConfig.ROCKSDB_CONFIG_SETTER_CLASS_CONFIG,
+                BoundedRocksDbConfig.class,
+                StreamsConfig.REPLICATION_FACTOR_CONFIG,
+                config.topics().replication(),
                 // Order across topics is not relied on, so no topic waits for another.
-                StreamsConfig.MAX_TASK_IDLE_MS_CONFIG, -1L));
+                StreamsConfig.MAX_TASK_IDLE_MS_CONFIG,
+                -1L));
         settings.putIfAbsent(StreamsConfig.NUM_STANDBY_REPLICAS_CONFIG, STANDBY_REPLICAS);
         settings.putIfAbsent(StreamsConfig.PROBING_REBALANCE_INTERVAL_MS_CONFIG, PROBING_INTERVAL_MILLIS);
         settings.putIfAbsent(GLOBAL_HANDLER_CONFIG, true);
@@ -82,7 +91,6 @@ public final class StreamsSettings {
         settings.putIfAbsent(StreamsConfig.mainConsumerPrefix(GLOBAL_HANDLER_CONFIG), true);
         configureConsumer(settings, config);
         configureProducer(settings, config);
-        settings.put(StreamsConfig.producerPrefix(ProducerConfig.LINGER_MS_CONFIG), lingerMillis(router.guarantee()));
         List<TopicSpec> changelogs = RouterTopology.changelogs(config);
         settings.put(
                 BoundedRocksDbConfig.STORE_COUNT,
@@ -124,6 +132,7 @@ public final class StreamsSettings {
                 writeMillis + (int) config.router().commitInterval().toMillis());
         settings.put(StreamsConfig.producerPrefix(ProducerConfig.ACKS_CONFIG), "all");
         settings.put(StreamsConfig.producerPrefix(ProducerConfig.BATCH_SIZE_CONFIG), BATCH_BYTES);
+        settings.put(StreamsConfig.producerPrefix(ProducerConfig.LINGER_MS_CONFIG), LINGER_MILLIS);
         settings.put(StreamsConfig.producerPrefix(ProducerConfig.MAX_BLOCK_MS_CONFIG), writeMillis);
         settings.put(StreamsConfig.producerPrefix(ProducerConfig.DELIVERY_TIMEOUT_MS_CONFIG), writeMillis);
         settings.put(
@@ -141,19 +150,5 @@ public final class StreamsSettings {
 
     private static long commitMillis(RouterConfig router) {
         return Math.max(router.commitInterval().toMillis(), CommitPacer.BACKLOG_INTERVAL.toMillis());
-    }
-
-    private static int lingerMillis(Guarantee guarantee) {
-        return switch (guarantee) {
-            case EXACTLY_ONCE -> LINGER_MILLIS_IN_TRANSACTION;
-            case AT_LEAST_ONCE -> 0;
-        };
-    }
-
-    private static String guarantee(Guarantee guarantee) {
-        return switch (guarantee) {
-            case EXACTLY_ONCE -> StreamsConfig.EXACTLY_ONCE_V2;
-            case AT_LEAST_ONCE -> StreamsConfig.AT_LEAST_ONCE;
-        };
     }
 }

@@ -253,13 +253,6 @@ final class GatedConsumer extends StreamsConsumer {
         return corrector.correct(super.committed(partitions, timeout), partitions);
     }
 
-    /** Kafka Streams commits through this method when it uses no transactions. */
-    @Override
-    public void commitSync(Map<TopicPartition, OffsetAndMetadata> offsets) {
-        OutputLimit.ofThread().watch(() -> super.commitSync(offsets));
-        CommitPacer.onCommit();
-    }
-
     @Override
     public void pause(Collection<TopicPartition> partitions) {
         pausedByStreams.addAll(partitions);

@@ -154,7 +154,6 @@ public record RouterClientSupplier(
         private final RejectionTracker.ProducerTracker tracker;
         private final KeyPartitions partitions;
         private final OffsetJournal journal;
-        private final boolean isTransactional;
         private final ProducerBudget budget;
 
         /** The first one, because it may have caused the others. */
@@ -177,7 +176,6 @@ public record RouterClientSupplier(
             this.tracker = tracker;
             this.partitions = partitions;
             this.journal = journal;
-            this.isTransactional = settings.get(ProducerConfig.TRANSACTIONAL_ID_CONFIG) != null;
         }
 
         /**
@@ -187,13 +185,10 @@ public record RouterClientSupplier(
          */
         @Override
         public void flush() {
-            if (isTransactional && CommitPacer.isCommitRequested()) {
+            if (CommitPacer.isCommitRequested()) {
                 requireNothingDropped();
             } else {
                 budget.await(super::flush);
-            }
-            if (!isTransactional) {
-                budget.onAcknowledged();
             }
         }
 
@@ -273,10 +268,6 @@ public record RouterClientSupplier(
                         sendFailure = error;
                     }
                     tracker.onSendFailure(record, error);
-                    // In a transaction, Kafka's producer itself refuses to commit after a failed send.
-                    if (!isTransactional) {
-                        onRecordsDropped(error);
-                    }
                 }
                 callback.onCompletion(
                         metadata,

@@ -11,7 +11,6 @@ import io.tailrace.router.output.OutgoingRecord;
 import java.time.Duration;
 import java.util.Set;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.streams.StreamsConfig;
 import org.apache.kafka.streams.processor.Cancellable;
 import org.apache.kafka.streams.processor.PunctuationType;
 import org.apache.kafka.streams.processor.api.ContextualProcessor;
@@ -65,9 +64,6 @@ final class RouterProcessor extends ContextualProcessor<byte[], byte[], byte[], 
         RouterSink sink = new RouterSink(context, dependencies.clock());
         TaskRouter taskRouter =
                 new TaskRouter(dependencies, stores, taskMetrics, sink::send, FailureClassifier::isSystemic);
-        if (StreamsConfig.AT_LEAST_ONCE.equals(context().appConfigs().get(StreamsConfig.PROCESSING_GUARANTEE_CONFIG))) {
-            taskRouter.repairOnStart();
-        }
         taskRouter.endDueWorkWhen(() -> OutputLimit.ofThread().isReached());
         router = taskRouter;
         updateTimer(taskRouter);

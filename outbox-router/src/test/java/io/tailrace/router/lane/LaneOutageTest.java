@@ -48,7 +48,7 @@ class LaneOutageTest {
         InMemoryLaneStores.apply(small, LANE, undeliverable, NOW, dispatcher, largeBudget());
         for (int offset = 11; offset < 20; offset++) {
             LaneRow row = LaneRow.fresh(new Place(1, offset), RECORD);
-            assertThat(small.mustReject(LANE, row, true, NOW)).isFalse();
+            assertThat(small.mustReject(LANE, row, () -> true, NOW)).isFalse();
             InMemoryLaneStores.apply(
                     small, LANE, LaneEvent.of(Kind.ARRIVED, row.place(), 0, RECORD), NOW, dispatcher, largeBudget());
         }
@@ -58,7 +58,7 @@ class LaneOutageTest {
         assertThat(stores.pollDueTimer(LATER)).isEqualTo(LANE);
         small.onTimer(LANE, LATER, LATER, dispatcher, new WorkBudget(3, 1_000, () -> 0));
         LaneRow late = LaneRow.fresh(new Place(1, 20), RECORD);
-        assertThat(small.mustReject(LANE, late, true, LATER))
+        assertThat(small.mustReject(LANE, late, () -> true, LATER))
                 .as("seven rows are still draining")
                 .isFalse();
         InMemoryLaneStores.apply(

@@ -249,19 +249,19 @@ class LaneStateMachineTest {
         put(RowState.WAITING);
         LaneScheduler small = stores.lanes(new LaneLimits(2, 1 << 20, 10));
         LaneRow second = LaneRow.fresh(new Place(1, 11), RECORD);
-        assertThat(small.mustReject(LANE, second, true, NOW)).isFalse();
+        assertThat(small.mustReject(LANE, second, () -> true, NOW)).isFalse();
         apply(small, LaneEvent.of(Kind.ARRIVED, second.place(), 0, RECORD));
 
         LaneRow third = LaneRow.fresh(new Place(1, 12), RECORD);
-        assertThat(small.mustReject(LANE, third, true, NOW)).isTrue();
-        assertThat(small.mustReject(LANE, third, false, NOW))
+        assertThat(small.mustReject(LANE, third, () -> true, NOW)).isTrue();
+        assertThat(small.mustReject(LANE, third, () -> false, NOW))
                 .as("the head is rejected instead")
                 .isFalse();
-        assertThat(small.mustReject(LANE, second, true, NOW))
+        assertThat(small.mustReject(LANE, second, () -> true, NOW))
                 .as("the row is already on the lane")
                 .isFalse();
         apply(small, LaneEvent.of(Kind.STOPPED, PLACE, 5, RECORD));
-        assertThat(small.mustReject(LANE, third, false, NOW))
+        assertThat(small.mustReject(LANE, third, () -> false, NOW))
                 .as("a stopped head cannot be evicted")
                 .isTrue();
     }

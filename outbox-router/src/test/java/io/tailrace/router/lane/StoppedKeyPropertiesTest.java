@@ -126,7 +126,7 @@ class StoppedKeyPropertiesTest {
                 if (outcome.kind() != Kind.DONE && outcome.kind() != Kind.DEAD) {
                     InMemoryLaneStores.apply(lanes, LANE, outcome, now, this::dispatch, budget());
                 }
-            } else if (lanes.mustReject(LANE, row, stopsKey, now)) {
+            } else if (lanes.mustReject(LANE, row, () -> stopsKey, now)) {
                 assertThat(stopsKey)
                         .as("only a key that stops rejects incoming rows")
                         .isTrue();
@@ -159,7 +159,7 @@ class StoppedKeyPropertiesTest {
                 replayed.add(place);
             }
             if (lanes.isBlocked(LANE)) {
-                if (lanes.mustReject(LANE, row, stopsKey, now)) {
+                if (lanes.mustReject(LANE, row, () -> stopsKey, now)) {
                     reject(place);
                     return;
                 }

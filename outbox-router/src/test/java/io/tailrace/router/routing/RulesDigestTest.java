@@ -18,7 +18,9 @@ class RulesDigestTest {
     /** During an upgrade, routers of two releases compare their digests. */
     @Test
     void digestOfTheSameRulesNeverChanges() {
-        assertThat(digest(List.of(ORDERS, INVOICES), List.of("iban"), Map.of())).isEqualTo("6ed2ff-bc2932-e3b0c4");
+        Map<String, Object> routes = Map.of("on-dead-letter", "continue", "rules", List.of(ORDERS, INVOICES));
+        assertThat(digest(List.of(), List.of("iban"), Map.of("router", Map.of("routes", routes))))
+                .isEqualTo("6ed2ff-bc2932-e3b0c4");
     }
 
     @Test
@@ -49,6 +51,7 @@ class RulesDigestTest {
                 Map.of("partition-key", "tenant-id"),
                 Map.of("retry", Map.of("max-attempts", 9)),
                 Map.of("on-dead-letter", "halt-key"),
+                Map.of("on-dead-letter", "continue"),
                 Map.of("audit", false));
 
         List<String> digests = changes.stream()

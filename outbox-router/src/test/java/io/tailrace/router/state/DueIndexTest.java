@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.store.LaneKey;
 import io.tailrace.broker.store.RawRecord;
+import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Place;
@@ -14,6 +15,7 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Random;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
@@ -84,7 +86,7 @@ class DueIndexTest {
                 }
                 default -> {
                     index = new DueIndex(store, history, count -> counted[0] = count);
-                    index.initialize();
+                    index.initialize(0);
                 }
             }
             assertThat(counted[0]).isEqualTo(expected.size());
@@ -95,6 +97,78 @@ class DueIndexTest {
         assertThat(counted[0]).isZero();
     }
 
+    /** Each of two sources and the router has a clock of its own, and the task restarts now and then. */
+    @Property(tries = 300)
+    void eachEntryFiresInOrderOnceItsOwnClockHasReachedIt(@ForAll long seed) {
+        Random random = new Random(seed);
+        MemoryStore store = new MemoryStore();
+        MemoryStore past = new MemoryStore();
+        DueIndex index = new DueIndex(store, past, count -> {});
+        List<String> sources = List.of("", "a", "b");
+        Map<String, Long> time = new HashMap<>(Map.of("", 1L, "a", 1L, "b", 1L));
+        Map<String, DueEntry.Command> waiting = new HashMap<>();
+        index.clock("a").setSendsMarks(true);
+        index.clock("b").setSendsMarks(true);
+        for (int step = 0; step < 400; step++) {
+            String source = sources.get(random.nextInt(3));
+            String id = source + random.nextInt(40);
+            switch (random.nextInt(8)) {
+                case 0, 1, 2 -> {
+                    long at = Objects.requireNonNull(time.get(source)) + 1 + random.nextInt(200);
+                    waiting.put(id, command(source.isEmpty() ? Math.max(1, at - 100) : at, step + 1, id, source));
+                    index.add(Objects.requireNonNull(waiting.get(id)));
+                }
+                case 3 -> {
+                    waiting.remove(id);
+                    index.removeCommand(source, id);
+                }
+                case 4 -> {
+                    index.storeClocks();
+                    index = new DueIndex(store, past, count -> {});
+                    index.initialize(0);
+                }
+                default -> {
+                    long reached = time.merge(source, (long) random.nextInt(100), Long::sum);
+                    if (!source.isEmpty()) {
+                        index.clock(source).onCommandRead(reached);
+                    }
+                    long now = Objects.requireNonNull(time.get(""));
+                    boolean isWhole = random.nextBoolean();
+                    index.fire(now, new WorkBudget(isWhole ? 10_000 : 3, 1_000, () -> 0), due -> {
+                        DueEntry.Command fired = (DueEntry.Command) due;
+                        assertThat(waiting.remove(fired.rowId())).isNotNull();
+                        assertThat(fired.at()).isLessThanOrEqualTo(time.get(fired.source()));
+                        assertThat(waiting.values())
+                                .noneMatch(other -> other.source().equals(fired.source()) && other.at() < fired.at());
+                    });
+                    boolean isAnyDue = waiting.values().stream()
+                            .anyMatch(left -> left.at() <= Objects.requireNonNull(time.get(left.source())));
+                    assertThat(isAnyDue && (isWhole || index.nextAt() > now)).isFalse();
+                }
+            }
+        }
+    }
+
+    @Test
+    void timersDoNotPassAgainOverCommandsThatWaitForASource() {
+        MemoryStore store = new MemoryStore();
+        DueIndex index = new DueIndex(store, history, count -> {});
+        index.clock("silent").setSendsMarks(true);
+        for (int i = 1; i <= 1_000; i++) {
+            index.add(command(100 + i, i, "c" + i, "silent"));
+        }
+        index.fire(5_000, new WorkBudget(10_000, 1_000, () -> 0), due -> {});
+        assertThat(index.awaitedSources()).containsExactly(Map.entry("silent", 101L));
+
+        List<Long> fired = new ArrayList<>();
+        index.add(LaneKey.of("x", "s", "k", "-"), 0);
+        index.add(LaneKey.of("x", "s", "l", "-"), 5_000);
+        index.fire(5_000, new WorkBudget(3, 1_000, () -> 0), due -> fired.add(due.at()));
+
+        assertThat(fired).containsExactly(0L, 5_000L);
+        assertThat(index.nextAt()).isEqualTo(DueIndex.NOTHING_DUE);
+    }
+
     /** An older release stored commands that are never due, and fired others without deleting their pointers. */
     @Test
     void removesLeftoversOfOlderReleaseOnStart() {
@@ -103,7 +177,7 @@ class DueIndexTest {
         new DueIndex(new MemoryStore(), history, count -> {}).add(command(10, 2, "fired"));
         DueIndex index = new DueIndex(store, history, count -> {});
         assertThat(index.isRedundant(command(20, 3, "fired"), false)).isFalse();
-        index.initialize();
+        index.initialize(0);
         assertThat(store.entries).isEmpty();
         assertThat(history.values()).isEmpty();
     }
@@ -117,7 +191,7 @@ class DueIndexTest {
         }
         List<String> order = new ArrayList<>();
         Bytes lastFired = Bytes.of(new byte[0]);
-        while (index.isDue(5)) {
+        while (index.nextAt() <= 5) {
             List<DueEntry> fired = new ArrayList<>();
             index.fire(5, new WorkBudget(100, 1_000, () -> 0), fired::add);
             // A real store would therefore scan no tombstones.
@@ -145,7 +219,7 @@ class DueIndexTest {
             }
         });
         assertThat(fired).containsExactlyInAnyOrder(10L, 20L, 3L);
-        assertThat(index.isDue(Long.MAX_VALUE - 1)).isFalse();
+        assertThat(index.nextAt()).isEqualTo(DueIndex.NOTHING_DUE);
     }
 
     @Test
@@ -161,6 +235,15 @@ class DueIndexTest {
             }
         });
         assertThat(fired).containsExactly(10L, 15L, 20L);
+    }
+
+    /** @param source empty for a command without a key */
+    private static DueEntry.Command command(long at, int offset, String id, String source) {
+        Headers headers = Headers.builder()
+                .put(HeaderName.CE_SOURCE, source)
+                .putIfPresent(HeaderName.CE_PARTITIONKEY, source.isEmpty() ? null : "k")
+                .build();
+        return command(at, offset, id).with(RECORD.with(headers));
     }
 
     private static DueEntry.Command command(long at, int offset, String id) {

@@ -127,7 +127,6 @@ class StreamsSettingsTest {
         RouterConfig slow = new RouterConfig(
                 router.routes(),
                 router.retry(),
-                router.guarantee(),
                 Duration.ofSeconds(30),
                 router.threads(),
                 router.stateDirectory(),

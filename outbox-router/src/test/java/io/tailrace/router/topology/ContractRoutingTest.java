@@ -131,7 +131,7 @@ class ContractRoutingTest {
 
         advance();
 
-        assertThat(driver.readIds(PLAIN)).containsExactly("next");
+        assertThat(driver.readIds(PLAIN)).as("the dead letter stops its key").isEmpty();
         assertThat(driver.read(DLQ)).singleElement().satisfies(letter -> {
             assertThat(letter.text(HeaderName.REASON)).isEqualTo("contract-violated");
             assertThat(letter.text(HeaderName.ATTEMPT)).isEqualTo("2");

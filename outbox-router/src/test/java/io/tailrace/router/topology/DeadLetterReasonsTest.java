@@ -100,7 +100,7 @@ class DeadLetterReasonsTest {
     @Test
     void deadLettersHeadOfOverflowingLane() {
         RoutesConfig.Rule stock = new RoutesConfig.Rule("stock.*", "shop.events.stock");
-        try (RouterTestDriver driver = new RouterTestDriver(new LaneLimits(1, 1 << 20, 10), NONE, stock)) {
+        try (RouterTestDriver driver = RouterTestDriver.continuing(new LaneLimits(1, 1 << 20, 10), NONE, stock)) {
             driver.sendEvent("row", "sales.order-placed", HUGE_KEY);
             driver.sendEvent("behind", "stock.counted", HUGE_KEY);
             assertOneDeadLetter(driver, "lane-overflow", 1);

@@ -58,7 +58,7 @@ class DueOrderTest {
             stores = driver.copyStores();
         }
         try (RouterTestDriver driver = new RouterTestDriver(
-                stores, new RouterTestDriver.InstanceSettings(List.of(), RouterTestDriver.MAX_BYTES, true))) {
+                stores, new RouterTestDriver.InstanceSettings(List.of(), RouterTestDriver.MAX_BYTES))) {
             driver.clock.advance(HOUR);
             command(driver, "earlier", 10, 60);
             command(driver, "later", 200, 200);
@@ -145,7 +145,7 @@ class DueOrderTest {
             stores = driver.copyStores();
         }
         try (RouterTestDriver driver = new RouterTestDriver(
-                stores, new RouterTestDriver.InstanceSettings(List.of(), RouterTestDriver.MAX_BYTES, true))) {
+                stores, new RouterTestDriver.InstanceSettings(List.of(), RouterTestDriver.MAX_BYTES))) {
             driver.advance(HOUR);
             driver.advance(HOUR);
 

@@ -80,10 +80,11 @@ class EventRoutingTest {
             assertThat(deadLetter.text(SEQ)).isEqualTo("1:0");
             assertThat(deadLetter.text(ORIGIN_TOPIC)).isEqualTo("shop.raw.events");
             assertThat(deadLetter.text(PAYLOAD)).isEqualTo("inline");
-            assertThat(driver.readIds(DESTINATION)).containsExactly("second", "third");
 
             driver.sendEvent("fourth", "sales.order-placed", "k");
-            assertThat(driver.readIds(DESTINATION)).containsExactly("fourth");
+            assertThat(driver.readIds(DESTINATION))
+                    .as("the dead letter stops its key")
+                    .isEmpty();
         }
     }
 
@@ -103,13 +104,13 @@ class EventRoutingTest {
             assertThat(driver.read(DLQ))
                     .extracting(RouterTestDriver.OutputRecord::id, deadLetter -> deadLetter.text(CE_SOURCE))
                     .containsExactlyInAnyOrder(tuple("poison", "shop/shop"), tuple("their-poison", "shop/books"));
-            assertThat(driver.readIds(DESTINATION)).containsExactlyInAnyOrder("behind", "their-behind");
+            assertThat(driver.readIds(DESTINATION)).as("each key is stopped").isEmpty();
         }
     }
 
     @Test
     void eachFailingRowOfKeyGetsItsOwnAttempts() {
-        try (RouterTestDriver driver = new RouterTestDriver(NONE, SALES)) {
+        try (RouterTestDriver driver = RouterTestDriver.continuing(NONE, SALES)) {
             driver.sendEvent("poison-1", "stock.counted", "k");
             driver.sendEvent("poison-2", "stock.counted", "k");
             driver.sendEvent("good", "sales.order-placed", "k");
@@ -150,7 +151,7 @@ class EventRoutingTest {
     @Test
     void permanentFailuresBecomeDeadLettersImmediately() {
         try (RouterTestDriver driver = new RouterTestDriver(CONTEXT)) {
-            driver.sendEvent("name", "no name!", "k");
+            driver.sendEvent("name", "no name!", "n");
             driver.pipe(
                     driver.topics.rawEvents(),
                     RouterTestDriver.rawHeaders("version", "sales.order.v2", "k", RecordKind.EVENT)
@@ -166,7 +167,7 @@ class EventRoutingTest {
                     null);
             driver.pipe(driver.topics.rawEvents(), Headers.empty(), null, "what is this");
             driver.destinations.put("shop.events.big", DestinationStatus.writable(100, 1));
-            driver.sendEvent("large", "big.event", "k");
+            driver.sendEvent("large", "big.event", "l");
 
             List<RouterTestDriver.OutputRecord> dead = driver.read(DLQ);
             assertThat(dead)
@@ -180,7 +181,7 @@ class EventRoutingTest {
 
     @Test
     void exceptionOnRetryDeadLettersRowAndUnblocksKey() {
-        try (RouterTestDriver driver = new RouterTestDriver(CONTEXT)) {
+        try (RouterTestDriver driver = RouterTestDriver.continuing(CONTEXT)) {
             driver.destinations.put(DESTINATION, DestinationStatus.down(DestinationStatus.State.MISSING, "deleted"));
             driver.sendEvent("a", "sales.order-placed", "k");
             driver.sendEvent("b", "sales.order-placed", "k");
@@ -200,7 +201,7 @@ class EventRoutingTest {
 
     @Test
     void replayIsOrderedByPlaceInBlockedLane() {
-        try (RouterTestDriver driver = new RouterTestDriver(NONE, SALES)) {
+        try (RouterTestDriver driver = RouterTestDriver.continuing(NONE, SALES)) {
             driver.sendEvent("first", "sales.order-placed", "j");
             driver.sendEvent("poison", "stock.counted", "k");
             driver.sendEvent("later", "sales.order-placed", "k");
@@ -241,7 +242,7 @@ class EventRoutingTest {
 
     @Test
     void laneOverflowDeadLettersHead() {
-        try (RouterTestDriver driver = new RouterTestDriver(new LaneLimits(3, 1 << 20, 10), NONE, SALES)) {
+        try (RouterTestDriver driver = RouterTestDriver.continuing(new LaneLimits(3, 1 << 20, 10), NONE, SALES)) {
             driver.sendEvent("poison", "stock.counted", "k");
             for (String id : List.of("b", "c", "d", "e")) {
                 driver.sendEvent(id, "sales.order-placed", "k");
@@ -278,7 +279,7 @@ class EventRoutingTest {
     /** Right after a start, rows can arrive before the first check of their destination. */
     @Test
     void uncheckedDestinationDoesNotOverflowLane() {
-        try (RouterTestDriver driver = new RouterTestDriver(new LaneLimits(2, 1 << 20, 10), NONE, SALES)) {
+        try (RouterTestDriver driver = RouterTestDriver.continuing(new LaneLimits(2, 1 << 20, 10), NONE, SALES)) {
             driver.destinations.put(DESTINATION, DestinationStatus.UNKNOWN);
             driver.sendEvent("poison", "stock.counted", "k");
             for (int i = 1; i <= 5; i++) {
@@ -309,7 +310,7 @@ class EventRoutingTest {
             driver.sendEvent("a", "sales.order-placed", "k");
             driver.pipe(driver.topics.retry("events"), replay, "k", "payload");
             driver.destinationError = null;
-            driver.sendEvent("b", "sales.order-placed", "k");
+            driver.sendEvent("b", "sales.order-placed", "j");
 
             List<RouterTestDriver.OutputRecord> dead = driver.read(DLQ);
             assertThat(dead).extracting(RouterTestDriver.OutputRecord::id).containsExactly("a", "replayed");
@@ -357,7 +358,7 @@ class EventRoutingTest {
 
     @Test
     void veryLongKeysGetSeparateLanes() {
-        try (RouterTestDriver driver = new RouterTestDriver(NONE, SALES)) {
+        try (RouterTestDriver driver = RouterTestDriver.continuing(NONE, SALES)) {
             String key = "k".repeat(100_000);
             driver.sendEvent("poison", "stock.counted", key);
             driver.sendEvent("b", "sales.order-placed", key);

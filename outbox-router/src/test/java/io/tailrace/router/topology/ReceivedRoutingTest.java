@@ -129,7 +129,7 @@ class ReceivedRoutingTest {
     @Test
     void tooLargeEventStopsItsKeyIfASubscriptionAsksForThat() {
         for (String name : List.of(SOLD, "ledger.posted")) {
-            try (RouterTestDriver driver = new RouterTestDriver(ROUTES, RedactConfig.NONE)) {
+            try (RouterTestDriver driver = RouterTestDriver.continuing(RoutesConfig.Default.CONTEXT)) {
                 driver.destinations.put(PRIVATE, DestinationStatus.writable(100, 1));
                 send(driver, row(A, name, A, ""));
                 driver.destinations.clear();

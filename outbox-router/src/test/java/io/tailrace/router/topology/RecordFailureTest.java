@@ -79,7 +79,8 @@ class RecordFailureTest {
 
         // The lane is still consistent, and later records are processed.
         router.process(record("shop.commands.retry", "done", "a"));
-        router.process(record("shop.raw.events", "event", "b"));
+        RawRecord next = record("shop.raw.events", "event", "b");
+        router.process(next.with(next.headers().with(HeaderName.CE_PARTITIONKEY, "another")));
         assertThat(sent.get(1).topic()).isEqualTo("shop.events.sales");
     }
 

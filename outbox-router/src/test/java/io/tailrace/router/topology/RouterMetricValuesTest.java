@@ -19,7 +19,7 @@ class RouterMetricValuesTest {
 
     @Test
     void eventMetricsTrackRoutingBlockingAndAttempts() {
-        try (RouterTestDriver driver = new RouterTestDriver(NONE, SALES)) {
+        try (RouterTestDriver driver = RouterTestDriver.continuing(NONE, SALES)) {
             assertThat(gauge(driver, "oldest.blocked.age")).isZero();
             driver.clock.advance(Duration.ofMillis(70));
             driver.sendEvent("a", "sales.order-placed", "j");
@@ -137,7 +137,7 @@ class RouterMetricValuesTest {
             stores = driver.copyStores();
         }
         try (RouterTestDriver driver =
-                new RouterTestDriver(stores, new RouterTestDriver.InstanceSettings(List.of(), 1 << 20, true))) {
+                new RouterTestDriver(stores, new RouterTestDriver.InstanceSettings(List.of(), 1 << 20))) {
             assertThat(gauge(driver, "stopped.keys")).as("after a restart").isEqualTo(2);
             driver.sendControl("requeue", "b", "replayed", 2, "1:7", null);
             assertThat(gauge(driver, "stopped.keys")).isOne();

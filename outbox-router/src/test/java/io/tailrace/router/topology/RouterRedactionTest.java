@@ -121,9 +121,10 @@ class RouterRedactionTest {
             Headers wrongVersion = headers("a", "sales.order-placed", RecordKind.EVENT).toBuilder()
                     .put(HeaderName.CE_EVENTVERSION, "0")
                     .build();
-            driver.pipe("shop.raw.events", wrongVersion, "k", PAYLOAD_OF_A);
+            driver.pipe("shop.raw.events", wrongVersion.without(HeaderName.CE_PARTITIONKEY), "a", PAYLOAD_OF_A);
             // An event with an invalid name may have secrets under any rule.
-            event(driver, "b", "sales order", PAYLOAD_OF_A);
+            Headers invalid = headers("b", "sales order", RecordKind.EVENT).without(HeaderName.CE_PARTITIONKEY);
+            driver.pipe("shop.raw.events", invalid, "b", PAYLOAD_OF_A);
             event(driver, "c", "stock.counted.v2", PAYLOAD_OF_A);
 
             List<RouterTestDriver.OutputRecord> deadLetters = driver.read(DLQ);

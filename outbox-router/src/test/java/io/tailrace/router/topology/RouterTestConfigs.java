@@ -47,16 +47,7 @@ public final class RouterTestConfigs {
                 new TopicsConfig(partitions, 1, 1, autoCreate, 1 << 20, Duration.ofDays(14), false),
                 new EngineConfig(
                         Duration.ofMillis(10), 4096, 32768, 64 << 20, Duration.ofSeconds(5), Duration.ofSeconds(5)),
-                new RouterConfig(
-                        routes,
-                        retry,
-                        RouterConfig.Guarantee.EXACTLY_ONCE,
-                        Duration.ofMillis(20),
-                        1,
-                        state,
-                        "router-1",
-                        false,
-                        true),
+                new RouterConfig(routes, retry, Duration.ofMillis(20), 1, state, "router-1", false, true),
                 new ExecutorConfig(
                         4,
                         RetryPolicy.COMMANDS,

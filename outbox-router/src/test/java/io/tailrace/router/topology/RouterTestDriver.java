@@ -39,10 +39,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Properties;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.apache.kafka.common.utils.Utils;
-import org.apache.kafka.streams.StreamsConfig;
 import org.apache.kafka.streams.TestOutputTopic;
 import org.apache.kafka.streams.TopologyTestDriver;
 import org.apache.kafka.streams.state.KeyValueBytesStoreSupplier;
@@ -90,6 +90,19 @@ public final class RouterTestDriver implements AutoCloseable {
         this(limits, new RoutesConfig(defaultRoute, List.of(rules)), RedactConfig.NONE);
     }
 
+    /** Returns a router all of whose routes state {@code on-dead-letter: continue}. */
+    static RouterTestDriver continuing(
+            LaneLimits limits, RoutesConfig.Default defaultRoute, RoutesConfig.Rule... rules) {
+        List<RoutesConfig.Rule> all =
+                Stream.of(rules).map(rule -> rule.with(OnDeadLetter.CONTINUE)).toList();
+        return new RouterTestDriver(
+                limits, new RoutesConfig(defaultRoute, true, OnDeadLetter.CONTINUE, all), RedactConfig.NONE);
+    }
+
+    static RouterTestDriver continuing(RoutesConfig.Default defaultRoute, RoutesConfig.Rule... rules) {
+        return continuing(LaneLimits.DEFAULT, defaultRoute, rules);
+    }
+
     RouterTestDriver(RoutesConfig routes, RedactConfig redact) {
         this(LaneLimits.DEFAULT, routes, redact);
     }
@@ -104,7 +117,7 @@ public final class RouterTestDriver implements AutoCloseable {
             RoutesConfig routes,
             RedactConfig redact,
             Function<String, KeyValueBytesStoreSupplier> stores) {
-        this(limits, routes, redact, stores, new InstanceSettings(List.of(SUBSCRIPTION), MAX_BYTES, true));
+        this(limits, routes, redact, stores, new InstanceSettings(List.of(SUBSCRIPTION), MAX_BYTES));
     }
 
     /** Starts with the store contents of a previous router. */
@@ -117,22 +130,12 @@ public final class RouterTestDriver implements AutoCloseable {
                 instance);
     }
 
-    static RouterTestDriver atLeastOnce(RoutesConfig.Rule rule) {
-        return new RouterTestDriver(
-                LaneLimits.DEFAULT,
-                new RoutesConfig(RoutesConfig.Default.NONE, List.of(rule)),
-                RedactConfig.NONE,
-                Stores::persistentKeyValueStore,
-                new InstanceSettings(List.of(SUBSCRIPTION), MAX_BYTES, false));
-    }
-
     /**
      * The settings that may differ between router instances.
      *
      * @param maxBytes the maximum record size
-     * @param exactlyOnce false for at-least-once processing
      */
-    record InstanceSettings(List<String> subscriptions, int maxBytes, boolean exactlyOnce) {}
+    record InstanceSettings(List<String> subscriptions, int maxBytes) {}
 
     private RouterTestDriver(
             LaneLimits limits,
@@ -144,7 +147,7 @@ public final class RouterTestDriver implements AutoCloseable {
     }
 
     static RouterTestDriver withContracts(RoutesConfig routes, RedactConfig redact, ContractCheck contracts) {
-        InstanceSettings instance = new InstanceSettings(List.of(SUBSCRIPTION), MAX_BYTES, true);
+        InstanceSettings instance = new InstanceSettings(List.of(SUBSCRIPTION), MAX_BYTES);
         return new RouterTestDriver(
                 LaneLimits.DEFAULT, routes, redact, Stores::persistentKeyValueStore, instance, contracts);
     }
@@ -165,16 +168,13 @@ public final class RouterTestDriver implements AutoCloseable {
             throw new IllegalArgumentException(problems.toString());
         }
         SubscriptionConfig ledger = new SubscriptionConfig("ledger", List.of("ledger.*")).with(OnDeadLetter.HALT_KEY);
-        RoutingDecider decider = new RoutingDecider(liveRoutes, this::destination, contracts, List.of(ledger));
+        RoutingDecider decider = new RoutingDecider(liveRoutes, this::destination, contracts, () -> List.of(ledger));
         RouterMetrics metrics = new RouterMetrics(registry, clock);
         boolean scrubs = redact.scrub() == RedactConfig.Scrub.ON_DONE;
         RecordRedactor redaction = new RecordRedactor(redact.secrets(), topics, MAX_BYTES, scrubs, SUBSCRIPTIONS);
         RowPolicies rowRules =
                 new RowPolicies(new InputLimits(instance.maxBytes()), limits, redaction, DEAD_LETTER_FORMAT);
         Properties settings = StreamsSettings.of(config);
-        if (!instance.exactlyOnce()) {
-            settings.put(StreamsConfig.PROCESSING_GUARANTEE_CONFIG, StreamsConfig.AT_LEAST_ONCE);
-        }
         RouterContext routerContext = new RouterContext(
                 topics, instance.subscriptions(), decider, rowRules, metrics, clock, any -> canDispatch);
         driver = new TopologyTestDriver(RouterTopology.build(routerContext, stores), settings, START);

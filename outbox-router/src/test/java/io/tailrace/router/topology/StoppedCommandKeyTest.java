@@ -13,7 +13,6 @@ import static io.tailrace.contract.header.HeaderName.TURN;
 import static io.tailrace.contract.header.HeaderName.WAIT;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.contract.config.RoutesConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.RecordKind;
@@ -150,9 +149,8 @@ class StoppedCommandKeyTest {
     }
 
     @Test
-    void checkWithoutTransactionsWritesNoSecondDeadLetter() {
-        try (RouterTestDriver driver =
-                RouterTestDriver.atLeastOnce(new RoutesConfig.Rule("ledger.*", "shop.events.ledger"))) {
+    void checkWritesNoSecondDeadLetter() {
+        try (RouterTestDriver driver = new RouterTestDriver(CONTEXT)) {
             replyDead(driver, "dead", 1, "1:10");
             replyDead(driver, "dead", 1, "1:10");
 
@@ -274,6 +272,10 @@ class StoppedCommandKeyTest {
             replyBlocked(driver, "b", "1:11", "a");
             driver.reply(RecordKind.BEHIND, "c", "k", 1, "1:12", Map.of(BEHIND, "a", HALTS, "true"));
             assertThat(driver.readIds(REDELIVERY)).containsExactly("c");
+            replyDead(driver, "c", 2, "1:12");
+            assertThat(driver.readIds(REDELIVERY))
+                    .as("the head keeps its attempts")
+                    .isEmpty();
             replyBlocked(driver, "d", "1:13", "a");
             assertThat(driver.readIds(REDELIVERY)).containsExactly("a");
         }

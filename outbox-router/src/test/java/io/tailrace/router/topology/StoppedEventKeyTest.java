@@ -23,8 +23,7 @@ import org.junit.jupiter.api.Test;
 /** Tests how a dead-lettered event stops its key, and how replay, skip and discard resume the key. */
 class StoppedEventKeyTest {
 
-    private static final RoutesConfig.Rule LEDGER =
-            new RoutesConfig.Rule("ledger.*", "shop.events.ledger").with(OnDeadLetter.HALT_KEY);
+    private static final RoutesConfig.Rule LEDGER = new RoutesConfig.Rule("ledger.*", "shop.events.ledger");
     private static final RoutesConfig.Rule SALES = new RoutesConfig.Rule("sales.*", "shop.events.sales");
     private static final String DESTINATION = "shop.events.ledger";
     private static final String DLQ = "shop.events.dlq";
@@ -184,8 +183,11 @@ class StoppedEventKeyTest {
     @Test
     void overflowedHeadStopsKeyAccordingToItsRule() {
         RoutesConfig.Rule nowhere = new RoutesConfig.Rule("shop.*", "{name}").with(OnDeadLetter.HALT_KEY);
-        try (RouterTestDriver driver =
-                new RouterTestDriver(new LaneLimits(2, 1 << 20, 10), RoutesConfig.Default.NONE, SALES, nowhere)) {
+        try (RouterTestDriver driver = new RouterTestDriver(
+                new LaneLimits(2, 1 << 20, 10),
+                RoutesConfig.Default.NONE,
+                SALES.with(OnDeadLetter.CONTINUE),
+                nowhere)) {
             driver.sendEvent("poison", "shop.commands", "k");
             driver.sendEvent("second", "sales.placed", "k");
             driver.sendEvent("third", "sales.placed", "k");
@@ -234,7 +236,7 @@ class StoppedEventKeyTest {
 
     @Test
     void replayIsMarkedLateOnlyAfterNewerRowsOfItsKey() {
-        try (RouterTestDriver driver = new RouterTestDriver(RoutesConfig.Default.NONE, SALES)) {
+        try (RouterTestDriver driver = RouterTestDriver.continuing(RoutesConfig.Default.NONE, SALES)) {
             for (String key : List.of("quiet", "busy")) {
                 driver.destinations.put("shop.events.sales", DestinationStatus.writable(100, 1));
                 driver.sendEvent("dead-" + key, "sales.placed", key);

@@ -2,9 +2,13 @@ package io.tailrace.router.topology;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tailrace.contract.config.RedactConfig;
+import io.tailrace.contract.config.RoutesConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.RecordKind;
+import io.tailrace.contract.route.OnDeadLetter;
+import io.tailrace.router.lane.LaneLimits;
 import io.tailrace.router.routing.DestinationStatus;
 import java.time.Duration;
 import java.util.List;
@@ -17,6 +21,10 @@ class StoreReadsTest {
     private static final String SALES = "shop.events.sales";
     private static final String STOCK = "shop.events.stock";
     private static final String INVALID_NAME = "invalid";
+
+    /** A dead letter that lets its key continue is remembered outside the lanes, to mark its replay as late. */
+    private static final RoutesConfig CONTINUING =
+            new RoutesConfig(RoutesConfig.Default.CONTEXT, true, OnDeadLetter.CONTINUE, List.of());
 
     private PreloadedStores stores = new PreloadedStores();
 
@@ -95,13 +103,15 @@ class StoreReadsTest {
     }
 
     private RouterTestDriver start() {
-        RouterTestDriver driver = new RouterTestDriver(
-                stores, new RouterTestDriver.InstanceSettings(List.of(), RouterTestDriver.MAX_BYTES, true));
+        RouterTestDriver driver = new RouterTestDriver(LaneLimits.DEFAULT, CONTINUING, RedactConfig.NONE, stores);
         driver.destinations.put(STOCK, DestinationStatus.down(DestinationStatus.State.MISSING, "deleted"));
         return driver;
     }
 
     private void assertPassesWithoutReads(RouterTestDriver driver, String key) {
+        // A task reads the clock of a source once, at its first command.
+        driver.sendCommand("first", "ship-order", "other", driver.clock.instant());
+        driver.read(driver.topics.commands());
         int before = stores.reads();
         driver.sendEvent("event", "sales.order-placed", key);
         driver.sendEvent("unkeyed", "sales.order-placed", null);

@@ -11,7 +11,6 @@ import static io.tailrace.contract.header.HeaderName.TURN;
 import static io.tailrace.contract.header.HeaderName.WAIT;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.contract.config.RoutesConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.PayloadForm;
@@ -102,8 +101,7 @@ class SubscriptionRetryTest {
     /** A check has no payload, and the letter may hold the last copy. */
     @Test
     void answersToCheckOfStoppedEventKeepItsDeadLetter() {
-        try (RouterTestDriver driver =
-                RouterTestDriver.atLeastOnce(new RoutesConfig.Rule("ledger.*", "shop.events.ledger"))) {
+        try (RouterTestDriver driver = new RouterTestDriver(CONTEXT)) {
             reply(driver, RecordKind.DEAD, "a", 3, "1:10", Map.of(REASON, "rejected", HeaderName.HALTS, "true"));
             answerCheck(driver, 3, "rejected");
             assertThat(driver.read(DLQ))
@@ -221,7 +219,7 @@ class SubscriptionRetryTest {
 
     @Test
     void resumeMayOvertakeFirstReplyOfSubscriptionThatRouterDoesNotKnow() {
-        var unaware = new RouterTestDriver.InstanceSettings(List.of(), RouterTestDriver.MAX_BYTES, true);
+        var unaware = new RouterTestDriver.InstanceSettings(List.of(), RouterTestDriver.MAX_BYTES);
         try (RouterTestDriver driver = new RouterTestDriver(new PreloadedStores(), unaware)) {
             resume(driver, RouterTestDriver.SUBSCRIPTION, "a", 2, "1:10");
             reply(driver, RecordKind.FAILED, "a", 1, "1:10", Map.of(WAIT, "3155760000000", PLACE, "1:10"));

@@ -56,9 +56,9 @@ class UnfinishedTransactionsTest {
         }
     }
 
-    /** Kafka Streams reports one failed send to one task, and commits the offsets of the others after a flush. */
+    /** After a retriable error, Kafka Streams would rebuild only the task that sent the record. */
     @Test
-    void sendThatTimesOutWithoutTransactionsIsNotRetriableAndFailsEveryFlush(Stack stack) {
+    void sendThatTimesOutIsNotRetriable(Stack stack) {
         Map<String, Object> settings = ClientSettings.producer(config(stack).kafka());
         settings.put(ProducerConfig.MAX_BLOCK_MS_CONFIG, 1);
         try (Admin admin = stack.admin();
@@ -72,9 +72,9 @@ class UnfinishedTransactionsTest {
             var unused = producer.send(
                     new ProducerRecord<>("missing", 0, null, new byte[1]), (sent, error) -> failure.complete(error));
 
-            assertThat(failure.join()).isExactlyInstanceOf(KafkaException.class);
-            assertThatThrownBy(producer::flush).hasCauseInstanceOf(TimeoutException.class);
-            assertThatThrownBy(producer::flush).hasCauseInstanceOf(TimeoutException.class);
+            assertThat(failure.join())
+                    .isExactlyInstanceOf(KafkaException.class)
+                    .hasCauseInstanceOf(TimeoutException.class);
         }
     }
 

@@ -101,7 +101,7 @@ class WaitingRowLifecycleTest {
     @Test
     void oversizedReplayIsDispatchedWithoutPayload() {
         try (RouterTestDriver driver = new RouterTestDriver(
-                new PreloadedStores(), new InstanceSettings(List.of(RouterTestDriver.SUBSCRIPTION), 2_000, true))) {
+                new PreloadedStores(), new InstanceSettings(List.of(RouterTestDriver.SUBSCRIPTION), 2_000))) {
             Headers replay = RouterTestDriver.rawHeaders("a", "sales.subscribed", "k", RecordKind.REPLAY)
                     .with(SEQ, "1:1")
                     .with(TURN, "1");
@@ -221,7 +221,7 @@ class WaitingRowLifecycleTest {
                     "small");
             stores = driver.copyStores();
         }
-        try (RouterTestDriver driver = new RouterTestDriver(stores, new InstanceSettings(List.of(), 300_000, true))) {
+        try (RouterTestDriver driver = new RouterTestDriver(stores, new InstanceSettings(List.of(), 300_000))) {
             driver.advance(Duration.ofMinutes(1));
             // An overdue command first waits for a backlog.
             driver.advance(Duration.ofSeconds(2));
@@ -303,34 +303,6 @@ class WaitingRowLifecycleTest {
         driver.pipe(driver.topics.retry(RouterTestDriver.SUBSCRIPTION), reply, key, "payload");
     }
 
-    /** Without transactions, a crash can lose any one of the writes of a change. */
-    @Test
-    void repairsPartlyWrittenStoresAfterCrash() {
-        PreloadedStores intact;
-        try (RouterTestDriver driver = new RouterTestDriver(CONTEXT)) {
-            driver.reply(RecordKind.FAILED, "a", "k", 1, "1:1", Map.of(WAIT, "10000", ATTEMPT, "1"));
-            driver.reply(RecordKind.BEHIND, "b", "k", 1, "1:2", Map.of(BEHIND, "a"));
-            intact = driver.copyStores();
-        }
-        for (String damagedStore : List.of("lane", "parked", "due")) {
-            PreloadedStores stores = new PreloadedStores();
-            intact.contents.forEach((store, values) -> values.forEach((key, value) -> stores.put(store, key, value)));
-            var values = stores.entriesOf(damagedStore);
-            values.remove(values.keySet().iterator().next());
-            try (RouterTestDriver driver =
-                    new RouterTestDriver(stores, new InstanceSettings(List.of(), RouterTestDriver.MAX_BYTES, false))) {
-                driver.advance(Duration.ofSeconds(10));
-                List<String> dispatched = driver.readIds(REDELIVERY);
-                assertThat(dispatched)
-                        .as("first entry of store %s is lost", damagedStore)
-                        .containsExactly(damagedStore.equals("parked") ? "b" : "a");
-                driver.reply(RecordKind.DONE, "a", "k", 1, "1:1", Map.of());
-                driver.reply(RecordKind.DONE, "b", "k", 1, "1:2", Map.of());
-                assertStoresEmpty(driver);
-            }
-        }
-    }
-
     /** Applies whether the dead letter is replayed, discarded or expired. */
     @Test
     void keyHistoryIsRemovedWithLastDeadLetter() {
@@ -351,8 +323,7 @@ class WaitingRowLifecycleTest {
     }
 
     static RouterTestDriver restart(PreloadedStores stores, String... subscriptions) {
-        return new RouterTestDriver(
-                stores, new InstanceSettings(List.of(subscriptions), RouterTestDriver.MAX_BYTES, true));
+        return new RouterTestDriver(stores, new InstanceSettings(List.of(subscriptions), RouterTestDriver.MAX_BYTES));
     }
 
     private static long keyHistoryCount(RouterTestDriver driver) {

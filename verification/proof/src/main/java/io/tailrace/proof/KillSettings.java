@@ -1,7 +1,5 @@
 package io.tailrace.proof;
 
-import io.tailrace.contract.config.RouterConfig.Guarantee;
-
 /**
  * Settings for the crash tests of the router and the executor.
  *
@@ -9,6 +7,12 @@ import io.tailrace.contract.config.RouterConfig.Guarantee;
  * @param guarantee at-least-once selects the control run, which must find duplicates
  */
 public record KillSettings(int kills, long seed, Guarantee guarantee) {
+
+    /** What a run uses: Tailrace's guarantee, or a reader or handler that gives it up. */
+    public enum Guarantee {
+        EXACTLY_ONCE,
+        AT_LEAST_ONCE
+    }
 
     public KillSettings {
         if (kills < 1) {

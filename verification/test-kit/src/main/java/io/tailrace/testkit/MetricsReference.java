@@ -14,7 +14,7 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Describes a part's metrics under their Prometheus names, for the reference page and the released surface. */
+/** Describes a part's metrics under their Prometheus names, for the reference page. */
 public final class MetricsReference {
 
     private MetricsReference() {}
@@ -45,17 +45,6 @@ public final class MetricsReference {
                         page.description(metric.getKey())))
                 .toList();
         page.assertTable(heading, List.of("metric", "labels", "meaning"), rows);
-    }
-
-    /** Names and labels, as lines of the released surface. */
-    public static Set<String> withLabels(MeterRegistry registry) {
-        Set<String> lines = new TreeSet<>();
-        meters(registry).forEach(id -> {
-            String name = prometheus(id);
-            lines.add(name);
-            id.getTags().forEach(label -> lines.add(name + ": label " + label.getKey()));
-        });
-        return lines;
     }
 
     /** The meters, without the gauges that the simple registry adds for histogram buckets. */

@@ -48,7 +48,8 @@ import picocli.CommandLine.Parameters;
             CommandsVerbs.PurgeVerb.class,
             PauseVerbs.ListPausedCommands.class,
             PauseVerbs.PauseCommands.class,
-            PauseVerbs.ResumeCommands.class
+            PauseVerbs.ResumeCommands.class,
+            ReleaseVerb.class
         })
 @SuppressWarnings("NullAway.Init") // by picocli
 public final class CommandsVerbs extends Verb.Group {

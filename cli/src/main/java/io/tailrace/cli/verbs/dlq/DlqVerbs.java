@@ -125,7 +125,7 @@ public final class DlqVerbs extends Verb.Group {
     @Command(
             name = "skip",
             description = {
-                "Let stopped keys (on-dead-letter: halt-key) continue past their dead letters. The newer rows follow in order.",
+                "Let stopped keys continue past their dead letters. The newer rows follow in order.",
                 "The dead letter is kept. It can be discarded, or replayed later, after the newer rows."
             },
             footer = {
@@ -156,7 +156,7 @@ public final class DlqVerbs extends Verb.Group {
             name = "discard",
             description = {
                 "Delete dead letters permanently.",
-                "A stopped key (on-dead-letter: halt-key) continues, unless an earlier dead letter stops it. A dead "
+                "A stopped key continues, unless an earlier dead letter stops it. A dead "
                         + "command is cancelled first and cannot be requeued. A pending command keeps its dead letter.",
                 "--since and --until refer to the last failure. --by and --why are recorded in the operations topic."
             },

@@ -4,11 +4,11 @@ import io.tailrace.cli.output.UsageError;
 import io.tailrace.cli.output.VerbFailedException;
 import io.tailrace.cli.verbs.Verb;
 import io.tailrace.contract.config.Durations;
-import io.tailrace.contract.config.RouterConfig.Guarantee;
 import io.tailrace.proof.EngineProof;
 import io.tailrace.proof.EngineProofSettings;
 import io.tailrace.proof.Fault;
 import io.tailrace.proof.KillSettings;
+import io.tailrace.proof.KillSettings.Guarantee;
 import io.tailrace.proof.ProofResult;
 import io.tailrace.proof.ResumeMode;
 import io.tailrace.proof.commands.CommandsProof;
@@ -154,9 +154,9 @@ public final class ProveVerbs extends Verb.Group {
                 defaultValue = "exactly-once",
                 converter = GuaranteeConverter.class,
                 description = {
-                    "exactly-once (default): routers write in Kafka transactions.",
-                    "at-least-once: a control run with `router.guarantee: at-least-once`.",
-                    "  Killed routers resend uncommitted records, which the test must detect."
+                    "exactly-once (default): the test reads with `read_committed`.",
+                    "at-least-once: a control run that reads a destination with `read_uncommitted`.",
+                    "  Routers resend the records of aborted transactions, which the test must detect."
                 })
         private Guarantee guarantee;
 
@@ -185,9 +185,8 @@ public final class ProveVerbs extends Verb.Group {
                 "An executor gets SIGKILL before a claim; in a handler; between stamping a failure and writing its retry "
                         + "record; between completing a dispatched row and replying; between the reply and the offset commit; and "
                         + "at random moments. One executor is also suspended beyond its lease, and the server terminates all "
-                        + "executor sessions. The first kill hits a shared transaction. Once in 8 kills, the database also "
-                        + "crashes between a commit and its flush, and an executor is killed there.",
-                "Events of a subscription flow throughout, and get the same faults in their shared transactions and flushes.",
+                        + "executor sessions. The first kill hits a shared transaction.",
+                "Events of a subscription flow throughout, and once in 8 kills an executor is killed in one of their shared transactions.",
                 "Twenty schedules run throughout. Each of their occurrences must take effect once.",
                 "Other commands run under limits, and must never exceed them.",
                 "Then comes a round for every 4 kills, in which the seed chooses some features and what operators do "
@@ -282,7 +281,7 @@ public final class ProveVerbs extends Verb.Group {
         }
     }
 
-    /** Parses a guarantee as it is spelled in the configuration file. */
+    /** Parses a guarantee in lower case, with hyphens. */
     static final class GuaranteeConverter implements ITypeConverter<Guarantee> {
 
         @Override

@@ -52,7 +52,7 @@ record VerifyPrinter(ResultPrinter output, boolean namesSource, String window) {
                 reports.stream()
                         .flatMap(report -> report.counts().keySet().stream().map(channel -> tableRow(report, channel)))
                         .toList(),
-                countsTable(),
+                countsTable(reports),
                 Integer.MAX_VALUE);
         reports.forEach(this::printDetails);
         long missing = reports.stream()
@@ -80,12 +80,15 @@ record VerifyPrinter(ResultPrinter output, boolean namesSource, String window) {
         return isBlind ? row.with("channel", channel) : withCounts(row, report, channel);
     }
 
-    private Table<OutputRow> countsTable() {
+    private Table<OutputRow> countsTable(List<VerifyReport> reports) {
         Table<OutputRow> table = new Table<OutputRow>()
                 .name("source", row -> namesSource || !output.isFitted() ? row.get("source") : null)
                 .name("channel", row -> row.get("channel"));
         for (Verdict verdict : Verdict.values()) {
-            table = table.whole(verdict.text(), row -> row.get(verdict.text()));
+            // Nothing expires by default.
+            if (verdict != Verdict.EXPIRED || reports.stream().anyMatch(report -> report.count(verdict) > 0)) {
+                table = table.whole(verdict.text(), row -> row.get(verdict.text()));
+            }
         }
         return table;
     }

@@ -23,7 +23,6 @@ import io.tailrace.runtime.config.InvalidConfigException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.OptionalInt;
 import java.util.TreeMap;
@@ -123,7 +122,7 @@ public final class RoutesVerbs extends Verb.Group {
                     .with("topics", route.topics())
                     .with("partitionKey", route.partitionKey().text())
                     .with("retry", format(route.retry()))
-                    .with("onDeadLetter", configValue(route.onDeadLetter()))
+                    .with("onDeadLetter", route.onDeadLetter().stopsKey(true) ? "halt-key" : "continue")
                     .with("audit", route.audited())
                     .with(
                             "secrets",
@@ -174,10 +173,6 @@ public final class RoutesVerbs extends Verb.Group {
 
         private static String format(Duration wait) {
             return wait.toMillis() % 1000 == 0 ? wait.toSeconds() + " s" : wait.toMillis() + " ms";
-        }
-
-        private static String configValue(Enum<?> choice) {
-            return choice.name().toLowerCase(Locale.ROOT).replace('_', '-');
         }
     }
 

@@ -5,7 +5,6 @@ import static io.tailrace.contract.config.ConfigKey.NOT_SET;
 import io.tailrace.contract.config.ContractsConfig.Subjects;
 import io.tailrace.contract.config.ExecutorConfig.MissingHandler;
 import io.tailrace.contract.config.RedactConfig.Scrub;
-import io.tailrace.contract.config.RouterConfig.Guarantee;
 import io.tailrace.contract.config.RoutesConfig.Default;
 import io.tailrace.contract.config.SubscriptionConfig.From;
 import io.tailrace.contract.config.WebhookSettings.ServerErrors;
@@ -269,14 +268,17 @@ public final class ConfigKeys {
             true,
             "Whether each delivered event is also copied to the audit feed, without its secrets. The copy is"
                     + " a second write for each event, and tells `verify` and the console where the event went.");
-    static final ConfigKey<OnDeadLetter> ROUTES_ON_DEAD_LETTER = key(
-            "router.routes.on-dead-letter",
-            ValueType.oneOf(OnDeadLetter.class),
-            OnDeadLetter.CONTINUE,
+    private static final ConfigKey<OnDeadLetter> ON_DEAD_LETTER = ConfigKey.of(
+            "on-dead-letter",
+            ValueType.choiceOf(List.of(OnDeadLetter.CONTINUE, OnDeadLetter.HALT_KEY)),
+            OnDeadLetter.HALT_KEY,
             "What happens to the later rows of an ordering key when a row goes to the dead letter queue."
-                    + " With `continue`, the later rows proceed. With `halt-key`, they wait until an operator"
-                    + " replays, skips or discards the dead letter. Use `halt-key` where no row may overtake a"
-                    + " failed row, as in a ledger.");
+                    + " With `halt-key`, they wait until an operator replays, skips or discards the dead letter."
+                    + " With `continue`, they proceed. Use `continue` where each row is useful by itself, as"
+                    + " notifications are.");
+    static final ConfigKey<OnDeadLetter> ROUTES_ON_DEAD_LETTER = add(ON_DEAD_LETTER
+            .withPath("router.routes.on-dead-letter")
+            .unless("the row comes from a moved table, or the receiver has invented its key"));
     static final ConfigKey<String> RULE_PATTERN = required(
             "router.routes.rules[].pattern",
             ValueType.TEXT,
@@ -303,7 +305,7 @@ public final class ConfigKeys {
                     + " value. An event that lacks the value keeps its usual record key.");
     static final RetryKeys RULE_RETRY = retry(
             "router.routes.rules[].retry", RetryPolicy.EVENTS, ROUTER_ATTEMPTS_DESCRIPTION, "as in `router.retry`");
-    static final ConfigKey<OnDeadLetter> RULE_ON_DEAD_LETTER = add(ROUTES_ON_DEAD_LETTER
+    static final ConfigKey<OnDeadLetter> RULE_ON_DEAD_LETTER = add(ON_DEAD_LETTER
             .withPath("router.routes.rules[].on-dead-letter")
             .inheriting("as in `router.routes.on-dead-letter`"));
     static final ConfigKey<Boolean> RULE_AUDIT = optional(
@@ -312,13 +314,14 @@ public final class ConfigKeys {
             "as in `router.routes.audit`",
             "Whether the events of this rule are also copied to the audit feed.");
     static final RetryKeys ROUTER_RETRY = retry("router.retry", RetryPolicy.EVENTS, ROUTER_ATTEMPTS_DESCRIPTION, null);
-    static final ConfigKey<Guarantee> GUARANTEE = key(
+    static final ConfigKey<String> GUARANTEE = key(
             "router.guarantee",
-            ValueType.oneOf(Guarantee.class),
-            Guarantee.EXACTLY_ONCE,
-            "With `exactly-once`, the router writes in Kafka transactions, and consumers with"
-                    + " `read_committed` see each event once. `at-least-once` saves a few milliseconds of latency, but a"
-                    + " crash can repeat events or lose a waiting row. Give executors the same value.");
+            ValueType.only(
+                    "exactly-once",
+                    "at-least-once no longer exists, because it could lose rows. Remove this key. If routers have"
+                            + " run with at-least-once, first let them catch up, and stop them all cleanly"),
+            "exactly-once",
+            "The router always writes in Kafka transactions, so you can omit this key.");
     static final ConfigKey<Duration> COMMIT_INTERVAL = optional(
             "router.commit-interval",
             ValueType.DURATION.between(Duration.ofMillis(1), Duration.ofSeconds(30)),
@@ -371,12 +374,12 @@ public final class ConfigKeys {
             ATTEMPTS_DESCRIPTION,
             "as a handler declares, as in a wider pattern, or as in `executor.retry`");
     static final ConfigKey<OnDeadLetter> ON_DEAD_LETTER_BY_NAME = add(
-            ROUTES_ON_DEAD_LETTER
+            ON_DEAD_LETTER
                     .withPath("executor.retry-by-name.*.on-dead-letter")
                     .inheriting(
                             "as a handler declares, else as for the unversioned name, a wider pattern or `executor.on-dead-letter`"));
     static final ConfigKey<OnDeadLetter> EXECUTOR_ON_DEAD_LETTER =
-            add(ROUTES_ON_DEAD_LETTER.withPath("executor.on-dead-letter"));
+            add(ON_DEAD_LETTER.withPath("executor.on-dead-letter").unless("a schedule has inserted the command"));
     static final ConfigKey<Duration> HANDLER_TIMEOUT = key(
             "executor.handler-timeout",
             ValueType.DURATION.between(Duration.ofMillis(100), Duration.ofSeconds(270)),
@@ -396,8 +399,7 @@ public final class ConfigKeys {
             ValueType.DURATION.between(Duration.ZERO, Duration.ofDays(3650)),
             "7d, or 0s if `on-missing-handler` is set",
             "How long rows whose name has no handler wait before they become dead letters. The wait"
-                    + " covers restarts and late deployments. The timeout keeps a misspelt name from blocking"
-                    + " ordering keys for ever.");
+                    + " covers restarts and late deployments. The timeout ends it for a misspelt name.");
     static final ConfigKey<String> SWITCHED_OFF = key(
             "executor.switched-off.*",
             ValueType.TEXT,
@@ -500,8 +502,9 @@ public final class ConfigKeys {
             .unless("a handler declares it, or Spring's DataSource has too few connections"));
     static final RetryKeys SUBSCRIPTION_RETRY =
             retry("subscriptions.*.retry", RetryPolicy.EVENTS, ATTEMPTS_DESCRIPTION, DECLARED_BY_HANDLER);
-    static final ConfigKey<OnDeadLetter> SUBSCRIPTION_ON_DEAD_LETTER =
-            add(ROUTES_ON_DEAD_LETTER.withPath("subscriptions.*.on-dead-letter").unless(DECLARED_BY_HANDLER));
+    static final ConfigKey<OnDeadLetter> SUBSCRIPTION_ON_DEAD_LETTER = add(ON_DEAD_LETTER
+            .withPath("subscriptions.*.on-dead-letter")
+            .unless(DECLARED_BY_HANDLER + ", or the receiver has invented the event's key"));
     static final ConfigKey<MissingHandler> SUBSCRIPTION_ON_MISSING_HANDLER = add(ConfigKey.of(
                     "subscriptions.*.on-missing-handler",
                     ValueType.oneOf(MissingHandler.class),
@@ -727,9 +730,10 @@ public final class ConfigKeys {
             "retention.dead",
             ValueType.DURATION.between(Duration.ZERO, Duration.ofDays(3650)),
             RetentionConfig.DEFAULT_DEAD,
-            "How long a dead letter can be replayed, counted from its last failure; 0s is unlimited."
-                    + " After this time, the dead letter is removed, unless it stops an ordering key. Inbox rows are"
-                    + " kept this long too, if this time is finite and longer than `retention.done`.");
+            "How long a dead letter is kept, counted from its last failure; 0s keeps it until it is replayed or"
+                    + " discarded. After this time the dead letter expires and its row never takes effect, unless it"
+                    + " stops an ordering key. Finished inbox rows stay this long too, or 30 days with 0s, but at"
+                    + " least for `retention.done`.");
     static final ConfigKey<Duration> RETENTION_EVERY = key(
             "retention.every",
             ValueType.DURATION.between(Duration.ofMinutes(1), Duration.ofDays(30)),

@@ -4,6 +4,7 @@ import io.tailrace.contract.config.ConfigSection.Value;
 import io.tailrace.contract.config.ExecutorConfig.MissingHandler;
 import io.tailrace.contract.name.Namespace;
 import io.tailrace.contract.retry.RetryPolicy;
+import io.tailrace.contract.route.OnDeadLetter;
 import io.tailrace.contract.schedule.Schedule;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -175,7 +176,6 @@ public final class ConfigReader {
         return section.build(() -> new RouterConfig(
                 routes.get(),
                 retry.get(),
-                section.get(ConfigKeys.GUARANTEE),
                 section.value(ConfigKeys.COMMIT_INTERVAL).orElse(NOMINAL_COMMIT_INTERVAL),
                 section.get(ConfigKeys.THREADS),
                 Path.of(section.get(ConfigKeys.STATE_DIRECTORY)),
@@ -213,9 +213,15 @@ public final class ConfigReader {
                 section.get(ConfigKeys.EXTERNAL_LEASE),
                 valuesOf(webhooks),
                 new DeadLetterPolicy(
-                        section.get(ConfigKeys.EXECUTOR_ON_DEAD_LETTER),
+                        readOnDeadLetter(section, ConfigKeys.EXECUTOR_ON_DEAD_LETTER)
+                                .get(),
                         handlers.orElse(HandlerSettings.NONE).onDeadLetterByName()),
                 readMissingHandlerTimeout(section)));
+    }
+
+    /** A stated {@code halt-key} also stops the keys that the default excepts. */
+    static Value<OnDeadLetter> readOnDeadLetter(ConfigSection section, ConfigKey<OnDeadLetter> key) {
+        return section.has(key.name()) ? section.value(key) : Value.of(OnDeadLetter.AUTO);
     }
 
     /** A configuration that states {@code on-missing-handler} alone asks for that treatment at once. */

@@ -12,9 +12,6 @@ import java.util.Objects;
  */
 public record DeadLetterPolicy(OnDeadLetter common, Map<String, OnDeadLetter> byName) {
 
-    /** Dead letters never stop their key. */
-    public static final DeadLetterPolicy CONTINUE = of(OnDeadLetter.CONTINUE);
-
     public DeadLetterPolicy {
         Objects.requireNonNull(common, "common");
         byName = Map.copyOf(byName);

@@ -120,7 +120,7 @@ public record ExecutorConfig(
         this(workers, retry, retryByName, handlerTimeout, onMissingHandler, stopTimeout, Map.of());
     }
 
-    /** Creates settings without webhooks, in which dead letters do not stop their keys. */
+    /** Creates settings without webhooks, with the default treatment of dead letters. */
     public ExecutorConfig(
             int workers,
             RetryPolicy retry,
@@ -139,7 +139,7 @@ public record ExecutorConfig(
                 switchedOff,
                 EXTERNAL_LEASE,
                 Map.of(),
-                DeadLetterPolicy.CONTINUE);
+                DeadLetterPolicy.of(OnDeadLetter.AUTO));
     }
 
     /** Returns a copy with the given external lease and webhooks. */
@@ -211,9 +211,9 @@ public record ExecutorConfig(
         return resolveOverride(retryByName, commandName, retry);
     }
 
-    /** Whether a dead command stops its key. Overrides are resolved as in {@link #policyOf}. */
-    public boolean haltsKey(String commandName) {
-        return resolveOverride(onDeadLetter.byName(), commandName, onDeadLetter.common()) == OnDeadLetter.HALT_KEY;
+    /** Returns a command's treatment of dead letters. Overrides are resolved as in {@link #policyOf}. */
+    public OnDeadLetter onDeadLetterOf(String commandName) {
+        return resolveOverride(onDeadLetter.byName(), commandName, onDeadLetter.common());
     }
 
     /** Returns why a name is switched off, by exact name or else by the most specific pattern; empty if it is on. */

@@ -85,7 +85,8 @@ final class HandlerSettingsReader {
                 section.get(ConfigKeys.SUBSCRIPTION_FROM),
                 section.get(ConfigKeys.SUBSCRIPTION_WORKERS),
                 retry.get(),
-                section.get(ConfigKeys.SUBSCRIPTION_ON_DEAD_LETTER),
+                ConfigReader.readOnDeadLetter(section, ConfigKeys.SUBSCRIPTION_ON_DEAD_LETTER)
+                        .get(),
                 new MissingConfig(
                         section.get(ConfigKeys.SUBSCRIPTION_ON_MISSING_HANDLER),
                         switchedOff,

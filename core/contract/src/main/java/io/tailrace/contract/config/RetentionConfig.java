@@ -13,8 +13,11 @@ import java.time.Instant;
 public record RetentionConfig(Duration done, Duration dead, Duration every) {
 
     static final Duration DEFAULT_DONE = Duration.ofDays(7);
-    static final Duration DEFAULT_DEAD = Duration.ofDays(30);
+    static final Duration DEFAULT_DEAD = Duration.ZERO;
     static final Duration DEFAULT_INTERVAL = Duration.ofHours(6);
+
+    /** As long as topics keep an event by default, and so could bring it again. */
+    private static final Duration DEFAULT_INBOX = Duration.ofDays(30);
 
     public RetentionConfig {
         ConfigKeys.RETENTION_DONE.validate(done);
@@ -22,9 +25,10 @@ public record RetentionConfig(Duration done, Duration dead, Duration every) {
         ConfigKeys.RETENTION_EVERY.validate(every);
     }
 
-    /** Returns the retention of inbox rows, which a replayed dead letter must still find. Zero is unlimited. */
+    /** Returns the retention of finished inbox rows, by which a subscription recognizes duplicates. Zero is unlimited. */
     public Duration inbox() {
-        return done.isZero() || done.compareTo(dead) >= 0 ? done : dead;
+        Duration least = dead.isZero() ? DEFAULT_INBOX : dead;
+        return done.isZero() || done.compareTo(least) >= 0 ? done : least;
     }
 
     public static RetentionConfig byDefault() {

@@ -10,7 +10,6 @@ import java.util.Objects;
  *
  * @param routes the routing rules for events
  * @param retry retry policy of events whose rule has none
- * @param guarantee processing guarantee of the Kafka Streams topology
  * @param commitInterval least time between commits, which a backlog extends up to 200 ms; replaced by a time that
  *     adapts if {@code pacesCommits} is set
  * @param threads stream threads of this instance
@@ -22,7 +21,6 @@ import java.util.Objects;
 public record RouterConfig(
         RoutesConfig routes,
         RetryPolicy retry,
-        Guarantee guarantee,
         Duration commitInterval,
         int threads,
         Path stateDirectory,
@@ -30,18 +28,9 @@ public record RouterConfig(
         boolean streamsErrorHeaders,
         boolean pacesCommits) {
 
-    /** The delivery guarantee for consumers of destination topics. */
-    public enum Guarantee {
-        /** Consumers with {@code read_committed} see each row once. */
-        EXACTLY_ONCE,
-        /** Consumers may see duplicates; latency is a few milliseconds lower. */
-        AT_LEAST_ONCE
-    }
-
     public RouterConfig {
         Objects.requireNonNull(routes, "routes");
         Objects.requireNonNull(retry, "retry");
-        Objects.requireNonNull(guarantee, "guarantee");
         Objects.requireNonNull(stateDirectory, "stateDirectory");
         Objects.requireNonNull(instanceId, "instanceId");
         ConfigKeys.COMMIT_INTERVAL.validate(commitInterval);
@@ -53,7 +42,6 @@ public record RouterConfig(
         return new RouterConfig(
                 changed,
                 policy,
-                guarantee,
                 commitInterval,
                 threads,
                 stateDirectory,
@@ -66,24 +54,22 @@ public record RouterConfig(
     public RouterConfig(
             RoutesConfig routes,
             RetryPolicy retry,
-            Guarantee guarantee,
             Duration commitInterval,
             int threads,
             Path stateDirectory,
             String instanceId,
             boolean streamsErrorHeaders) {
-        this(routes, retry, guarantee, commitInterval, threads, stateDirectory, instanceId, streamsErrorHeaders, false);
+        this(routes, retry, commitInterval, threads, stateDirectory, instanceId, streamsErrorHeaders, false);
     }
 
     /** Creates settings with a fixed commit interval, and without the error headers of Kafka Streams. */
     public RouterConfig(
             RoutesConfig routes,
             RetryPolicy retry,
-            Guarantee guarantee,
             Duration commitInterval,
             int threads,
             Path stateDirectory,
             String instanceId) {
-        this(routes, retry, guarantee, commitInterval, threads, stateDirectory, instanceId, false);
+        this(routes, retry, commitInterval, threads, stateDirectory, instanceId, false);
     }
 }

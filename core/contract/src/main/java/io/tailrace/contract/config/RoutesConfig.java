@@ -59,7 +59,7 @@ public record RoutesConfig(Default byDefault, boolean audit, OnDeadLetter onDead
                     Optional.empty(),
                     PartitionKey.ORDERING_KEY,
                     Optional.empty(),
-                    OnDeadLetter.CONTINUE,
+                    OnDeadLetter.AUTO,
                     audit);
         }
 
@@ -93,14 +93,14 @@ public record RoutesConfig(Default byDefault, boolean audit, OnDeadLetter onDead
         }
     }
 
-    /** Creates audited routes in which dead letters do not stop their keys. */
+    /** Creates audited routes with the default treatment of dead letters. */
     public RoutesConfig(Default byDefault, List<Rule> rules) {
         this(byDefault, true, rules);
     }
 
-    /** Creates routes in which dead letters do not stop their keys. */
+    /** Creates routes with the default treatment of dead letters. */
     public RoutesConfig(Default byDefault, boolean audit, List<Rule> rules) {
-        this(byDefault, audit, OnDeadLetter.CONTINUE, rules);
+        this(byDefault, audit, OnDeadLetter.AUTO, rules);
     }
 
     public RoutesConfig {

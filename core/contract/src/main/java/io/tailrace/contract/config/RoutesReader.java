@@ -31,13 +31,14 @@ final class RoutesReader {
         return section.build(() -> new RoutesConfig(
                 section.get(ConfigKeys.ROUTES_DEFAULT),
                 section.get(ConfigKeys.ROUTES_AUDIT),
-                section.get(ConfigKeys.ROUTES_ON_DEAD_LETTER),
+                ConfigReader.readOnDeadLetter(section, ConfigKeys.ROUTES_ON_DEAD_LETTER)
+                        .get(),
                 rules.stream().map(Value::get).toList()));
     }
 
     private static Value<Rule> readRule(ConfigSection element, ConfigSection routes, Value<RetryPolicy> defaultRetry) {
-        OnDeadLetter onDeadLetter =
-                routes.value(ConfigKeys.ROUTES_ON_DEAD_LETTER).orElse(OnDeadLetter.CONTINUE);
+        OnDeadLetter onDeadLetter = ConfigReader.readOnDeadLetter(routes, ConfigKeys.ROUTES_ON_DEAD_LETTER)
+                .orElse(OnDeadLetter.AUTO);
         boolean audit = routes.value(ConfigKeys.ROUTES_AUDIT).orElse(true);
         Value<RetryPolicy> policy =
                 ConfigReader.readRetry(element.section("retry"), ConfigKeys.RULE_RETRY, defaultRetry);

@@ -74,7 +74,7 @@ public record SubscriptionConfig(
 
     /** Creates a subscription with the default treatment of dead letters and missing handlers. */
     public SubscriptionConfig(String name, List<String> events, From from, int workers, RetryPolicy retry) {
-        this(name, events, from, workers, retry, OnDeadLetter.CONTINUE, MissingConfig.DEFAULT);
+        this(name, events, from, workers, retry, OnDeadLetter.AUTO, MissingConfig.DEFAULT);
     }
 
     /** Returns a copy with the given dead letter behaviour. */

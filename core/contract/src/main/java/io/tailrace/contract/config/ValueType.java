@@ -4,7 +4,6 @@ import io.tailrace.contract.config.KeyDefinition.Kind;
 import io.tailrace.contract.config.ValueType.InvalidValueException;
 import io.tailrace.contract.route.PartitionKey;
 import java.time.Duration;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.function.Function;
@@ -83,14 +82,24 @@ record ValueType<T extends Comparable<? super T>>(
 
     /** Accepts the constants of an enum, written in lower case with hyphens. */
     static <E extends Enum<E>> ValueType<E> oneOf(Class<E> choices) {
-        E[] all = choices.getEnumConstants();
-        List<String> names = Arrays.stream(all).map(ValueType::toConfigName).toList();
+        return choiceOf(List.of(choices.getEnumConstants()));
+    }
+
+    /** Accepts only the given constants. */
+    static <E extends Enum<E>> ValueType<E> choiceOf(List<E> all) {
+        List<String> names = all.stream().map(ValueType::toConfigName).toList();
         return new ValueType<>(
-                Kind.CHOICE, String.join(" or ", names), new Choice<>(names, List.of(all)), ValueType::toConfigName);
+                Kind.CHOICE, String.join(" or ", names), new Choice<>(names, all), ValueType::toConfigName);
     }
 
     static ValueType<String> oneOf(List<String> names) {
         return new ValueType<>(Kind.CHOICE, String.join(", ", names), new Choice<>(names, names), text -> text);
+    }
+
+    /** @param advice says what to do about any other value */
+    static ValueType<String> only(String name, String advice) {
+        Choice<String> choice = new Choice<>(List.of(name), List.of(name), "must be " + name + "; " + advice);
+        return new ValueType<>(Kind.CHOICE, name, choice, text -> text);
     }
 
     /** Returns the allowed texts; empty unless the type is a fixed choice. */
@@ -98,11 +107,16 @@ record ValueType<T extends Comparable<? super T>>(
         return parser instanceof Choice<T> choice ? choice.names() : List.of();
     }
 
-    private record Choice<V>(List<String> names, List<V> values) implements Parser<V> {
+    private record Choice<V>(List<String> names, List<V> values, String refusal) implements Parser<V> {
+
+        Choice(List<String> names, List<V> values) {
+            this(names, values, "must be one of " + names);
+        }
+
         @Override
         public V parse(String text) throws InvalidValueException {
             if (!names.contains(text)) {
-                throw new InvalidValueException("must be one of " + names);
+                throw new InvalidValueException(refusal);
             }
             return values.get(names.indexOf(text));
         }

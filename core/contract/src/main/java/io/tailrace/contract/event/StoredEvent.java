@@ -24,14 +24,18 @@ public record StoredEvent(Headers headers, @Nullable Bytes payload) {
 
     /** Why an event from the outbox must not reach a handler. */
     public enum Flaw {
-        /** A secret is null or empty. The row does not show whether the application or scrubbing wrote that value. */
+        /**
+         * More secrets are null or empty than {@link HeaderName#NULL_SECRETS} says. The row does not show whether the
+         * application or scrubbing wrote those values.
+         */
         MAY_BE_SCRUBBED,
         VIOLATES_CONTRACT
     }
 
     /** Returns empty if a handler may get this event from the outbox. The headers must include the name. */
     public Optional<Flaw> flaw(Secrets secrets, Contracts contracts) {
-        if (secrets.ofEvent(name()).mayBeScrubbed(payload, contentType(), headers)) {
+        if (secrets.ofEvent(name()).countNullSecrets(payload, contentType(), headers)
+                > headers.intValue(HeaderName.NULL_SECRETS).orElse(0)) {
             return Optional.of(Flaw.MAY_BE_SCRUBBED);
         }
         return violates(contracts) ? Optional.of(Flaw.VIOLATES_CONTRACT) : Optional.empty();

@@ -92,6 +92,8 @@ public enum HeaderName {
     DUE_SINCE("tailrace-due-since"),
     /** {@code true} on the reply for a dead row whose dead letter was requested before. It is not counted again. */
     ANNOUNCED("tailrace-announced"),
+    /** How many secrets of a subscription's dead event were null or empty. A row that has more of them was scrubbed. */
+    NULL_SECRETS("tailrace-null-secrets"),
 
     /** This and the following headers optionally repeat a dead letter's error under the names Kafka Streams uses. */
     STREAMS_EXCEPTION("__streams.errors.exception"),

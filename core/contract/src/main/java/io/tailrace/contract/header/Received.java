@@ -149,6 +149,11 @@ public record Received(
                 escape(cause.orElse("")) + (isHistory ? " " + HISTORY : ""));
     }
 
+    /** Returns the ordering key that the receiver invents for a record without one. */
+    public static String inventedKey(String topic, int partition) {
+        return topic + "-" + partition;
+    }
+
     /** Describes where the record was read, such as {@code shop.events.sales, partition 3, offset 17}. */
     public String position() {
         return topic + ", partition " + partition + ", offset " + offset;

@@ -41,6 +41,8 @@ public enum OperationsKey {
     SCHEMA("schema/", Count.BOUNDED),
     /** A subscription that an executor has run. */
     SUBSCRIPTION("subscription/", Count.BOUNDED),
+    /** A subscription's {@code on-dead-letter}, which also applies to the router's dead letters of its events. */
+    ON_DEAD_LETTER("on-dead-letter/", Count.BOUNDED),
     /** The unsafe topic settings that a source's upkeep has found. */
     TOPIC_RISKS("topic-risks/", Count.BOUNDED),
     /** The state of a source's verification. The source follows the prefix. */

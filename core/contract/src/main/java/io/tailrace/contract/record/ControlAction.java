@@ -27,7 +27,7 @@ public enum ControlAction {
     RUN_EVENT_NOW("run-event-now"),
     /** An event's dead letter was deleted, so the event may no longer stop its key. */
     DISCARD("discard"),
-    /** The waiting rows of a removed subscription are to be deleted. */
+    /** The waiting rows of a removed subscription are to be deleted, or the marks of a source are no longer awaited. */
     FORGET("forget");
 
     private static final Map<String, ControlAction> BY_TEXT =

@@ -36,7 +36,7 @@ final class JsonRedactor {
     private final Set<String> values = new LinkedHashSet<>();
     private int position;
     private int depth;
-    private boolean hasNull;
+    private int nulls;
 
     private JsonRedactor(byte[] in, boolean isExact) {
         this.in = in;
@@ -69,9 +69,9 @@ final class JsonRedactor {
      *
      * @param ranges one bit for each byte of a secret value; two values are never adjacent
      * @param values the secret strings and numbers; incomplete if there are more than {@link SecretMask#MAX_VALUES}
-     * @param hasNull whether null stands where a secret could have been
+     * @param nulls how often null stands where a secret could have been
      */
-    record Matches(BitSet ranges, Set<String> values, boolean hasNull) {}
+    record Matches(BitSet ranges, Set<String> values, int nulls) {}
 
     static Matches find(byte[] json, List<SecretPath> paths) throws InvalidJsonException {
         return find(json, paths, true);
@@ -85,7 +85,7 @@ final class JsonRedactor {
         redactor.scanValue(paths.stream().map(path -> new PathCursor(path, 0)).toList(), false);
         redactor.skipWhitespace();
         require(redactor.position == json.length);
-        return new Matches(redactor.secretRanges, redactor.values, redactor.hasNull);
+        return new Matches(redactor.secretRanges, redactor.values, redactor.nulls);
     }
 
     /** Returns a copy of the input with each range replaced. */
@@ -146,7 +146,7 @@ final class JsonRedactor {
             case 't' -> skipLiteral("true");
             case 'f' -> skipLiteral("false");
             case 'n' -> {
-                hasNull |= !cursors.isEmpty();
+                nulls += cursors.isEmpty() ? 0 : 1;
                 skipLiteral("null");
             }
             default -> {

@@ -163,21 +163,26 @@ public final class SecretPaths {
     }
 
     /**
-     * Whether a row of a table may have lost a secret by scrubbing. That leaves a null field or an empty header, and of a
+     * Counts the places where scrubbing may have erased a secret. It leaves a null field or an empty header, and of a
      * payload that is not JSON it leaves nothing.
      */
-    public boolean mayBeScrubbed(@Nullable Bytes payload, @Nullable String contentType, Headers headers) {
+    public int countNullSecrets(@Nullable Bytes payload, @Nullable String contentType, Headers headers) {
+        int count = 0;
         for (Headers.Entry entry : headers.entries()) {
             Bytes value = entry.value();
             if (value != null && value.length() == 0 && isSecretHeader(entry.key())) {
-                return true;
+                count++;
             }
         }
-        return !payloadPaths.isEmpty()
-                && (payload == null
-                        || find(payload, contentType, true)
-                                .filter(JsonRedactor.Matches::hasNull)
-                                .isPresent());
+        if (payloadPaths.isEmpty()) {
+            return count;
+        }
+        return count
+                + (payload == null
+                        ? 1
+                        : find(payload, contentType, true)
+                                .map(JsonRedactor.Matches::nulls)
+                                .orElse(0));
     }
 
     /** The header of a moved row matches by the name that it has at its destination. */

@@ -14,7 +14,9 @@ import java.util.Optional;
  */
 public record Occurrence(String schedule, Instant dueAt, boolean manual) {
 
-    private static final String SCHEDULE = "tailrace.schedule";
+    /** The header with the schedule's name. */
+    public static final String SCHEDULE = "tailrace.schedule";
+
     private static final String DUE_AT = "tailrace.occurrence";
     private static final String MANUAL = "tailrace.manual";
 

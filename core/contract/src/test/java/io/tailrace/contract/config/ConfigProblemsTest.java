@@ -115,11 +115,18 @@ class ConfigProblemsTest {
         "topics.max-message-bytes, 1MB, 'has a unit that is not KiB, MiB or GiB'",
         "topics.partitions, many, must be a whole number",
         "http.enabled, yes, must be true or false",
-        "router.guarantee, twice, 'must be one of [exactly-once, at-least-once]'",
         "source.sslmode, maybe, 'must be one of [disable, allow, prefer, require, verify-ca, verify-full]'",
     })
     void invalidValueReportsExpectedFormat(String key, String value, String problem) {
         assertThat(problems(minimalWith(key, value))).containsExactly(key + ": " + problem);
+    }
+
+    @Test
+    void refusesRouterWithoutTransactions() {
+        assertThat(problems(minimalWith("router.guarantee", "at-least-once")))
+                .singleElement()
+                .asString()
+                .contains("router.guarantee: must be exactly-once", "could lose rows", "Remove this key");
     }
 
     @Test

@@ -8,7 +8,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tailrace.contract.config.ExecutorConfig.MissingHandler;
-import io.tailrace.contract.config.RouterConfig.Guarantee;
 import io.tailrace.contract.config.RoutesConfig.Default;
 import io.tailrace.contract.name.Namespace;
 import io.tailrace.contract.name.TableNames;
@@ -184,7 +183,6 @@ class ConfigValuesTest {
                 .isEqualTo(new RouterConfig(
                         new RoutesConfig(Default.CONTEXT, List.of()),
                         RetryPolicy.EVENTS,
-                        Guarantee.EXACTLY_ONCE,
                         Duration.ofMillis(20),
                         1,
                         Path.of(".tailrace/state"),
@@ -202,7 +200,7 @@ class ConfigValuesTest {
                                 "router.retry.base", "1s",
                                 "router.retry.cap", "2s",
                                 "router.retry.max-attempts", 3,
-                                "router.guarantee", "at-least-once",
+                                "router.guarantee", "exactly-once",
                                 "router.commit-interval", "100ms",
                                 "router.threads", 4,
                                 "router.state-directory", "/var/lib/tailrace",
@@ -213,7 +211,6 @@ class ConfigValuesTest {
                         new RoutesConfig(
                                 Default.NONE, false, List.of(new RoutesConfig.Rule("sales.*", "sales-{name}", false))),
                         new RetryPolicy(Duration.ofSeconds(1), Duration.ofSeconds(2), 3),
-                        Guarantee.AT_LEAST_ONCE,
                         Duration.ofMillis(100),
                         4,
                         Path.of("/var/lib/tailrace"),
@@ -289,8 +286,21 @@ class ConfigValuesTest {
     @Test
     void retentionDefaults() {
         assertThat(DEFAULTS.retention())
-                .isEqualTo(new RetentionConfig(Duration.ofDays(7), Duration.ofDays(30), Duration.ofHours(6)))
+                .isEqualTo(new RetentionConfig(Duration.ofDays(7), Duration.ZERO, Duration.ofHours(6)))
                 .isEqualTo(RetentionConfig.byDefault());
+    }
+
+    @Test
+    void inboxRemembersForThirtyDaysUnlessDeadLettersExpire() {
+        assertThat(DEFAULTS.retention().inbox()).hasDays(30);
+        assertThat(read(minimalWith("topics.raw-retention", "14d")).retention().inbox())
+                .hasDays(30);
+        assertThat(read(minimalWith("retention.done", "60d")).retention().inbox())
+                .hasDays(60);
+        assertThat(read(minimalWith("retention.dead", "90d")).retention().inbox())
+                .hasDays(90);
+        assertThat(read(minimalWith("retention.dead", "14d")).retention().inbox())
+                .hasDays(14);
     }
 
     @Test
@@ -360,18 +370,20 @@ class ConfigValuesTest {
     @Test
     void deadLetterPolicyResolvesOverridesByName() {
         ExecutorConfig stopsByName = read(minimalWith(
+                        "executor.on-dead-letter",
+                        "continue",
                         "executor.retry-by-name",
                         Map.of(
                                 "ledger.post", Map.of("on-dead-letter", "halt-key"),
                                 "ledger.post.v3", Map.of("base", "1s"),
                                 "ledger.post.v4", Map.of("on-dead-letter", "continue"))))
                 .executor();
-        assertThat(stopsByName.haltsKey("ledger.post.v2")).isTrue();
-        assertThat(stopsByName.haltsKey("ledger.post.v3"))
+        assertThat(stopsByName.onDeadLetterOf("ledger.post.v2").stopsKey(true)).isTrue();
+        assertThat(stopsByName.onDeadLetterOf("ledger.post.v3").stopsKey(true))
                 .as("overrides only the retry delay")
                 .isTrue();
-        assertThat(stopsByName.haltsKey("ledger.post.v4")).isFalse();
-        assertThat(stopsByName.haltsKey("ledger.note")).isFalse();
+        assertThat(stopsByName.onDeadLetterOf("ledger.post.v4").stopsKey(true)).isFalse();
+        assertThat(stopsByName.onDeadLetterOf("ledger.note").stopsKey(true)).isFalse();
         assertThat(stopsByName.policyOf("ledger.post")).isEqualTo(RetryPolicy.COMMANDS);
         ExecutorConfig stopsByDefault = read(minimalWith(
                         "executor.on-dead-letter",
@@ -379,10 +391,17 @@ class ConfigValuesTest {
                         "executor.retry-by-name",
                         Map.of("ledger.note", Map.of("on-dead-letter", "continue"), "mail", Map.of("base", "1s"))))
                 .executor();
-        assertThat(stopsByDefault.haltsKey("ledger.note")).isFalse();
-        assertThat(stopsByDefault.haltsKey("mail")).isTrue();
-        assertThat(stopsByDefault.haltsKey("no name!")).isTrue();
-        assertThat(DEFAULTS.executor().haltsKey("ledger.post")).isFalse();
+        assertThat(stopsByDefault.onDeadLetterOf("ledger.note").stopsKey(true)).isFalse();
+        assertThat(stopsByDefault.onDeadLetterOf("mail").stopsKey(true)).isTrue();
+        assertThat(stopsByDefault.onDeadLetterOf("no name!").stopsKey(true)).isTrue();
+        assertThat(DEFAULTS.executor().onDeadLetterOf("ledger.post").stopsKey(true))
+                .isTrue();
+        assertThat(DEFAULTS.executor().onDeadLetterOf("mail").stopsKey(false))
+                .as("a schedule's command")
+                .isFalse();
+        assertThat(stopsByDefault.onDeadLetterOf("mail").stopsKey(false))
+                .as("the same, if stated")
+                .isTrue();
     }
 
     @Test

@@ -22,14 +22,16 @@ class NamedSettingsTest {
         ExecutorConfig executor = read(minimalWith(
                         "executor.retry-by-name",
                         Map.of(
-                                "*", Map.of("cap", "1h"),
+                                "*", Map.of("cap", "1h", "on-dead-letter", "continue"),
                                 "ledger.*", Map.of("on-dead-letter", "halt-key", "max-attempts", "9"),
                                 "ledger.note-*", Map.of("on-dead-letter", "continue"),
                                 "ledger.post", Map.of("base", "1s"))))
                 .executor();
 
-        assertThat(List.of("ledger.post", "ledger.post.v2", "ledger.a.b")).allMatch(executor::haltsKey);
-        assertThat(List.of("ledger.note-a", "ledgers.post", "ledger")).noneMatch(executor::haltsKey);
+        assertThat(List.of("ledger.post", "ledger.post.v2", "ledger.a.b"))
+                .allMatch(name -> executor.onDeadLetterOf(name).stopsKey(true));
+        assertThat(List.of("ledger.note-a", "ledgers.post", "ledger"))
+                .noneMatch(name -> executor.onDeadLetterOf(name).stopsKey(true));
         assertThat(executor.policyOf("ledger.post.v2"))
                 .isEqualTo(new RetryPolicy(Duration.ofSeconds(1), Duration.ofHours(1), 9));
         assertThat(executor.policyOf("ledger.note-a").maxAttempts()).isEqualTo(9);

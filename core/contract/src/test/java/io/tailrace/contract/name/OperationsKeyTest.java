@@ -25,6 +25,7 @@ class OperationsKeyTest {
                         "move/",
                         "moved-to",
                         "offsets/",
+                        "on-dead-letter/",
                         "partition-count",
                         "partition-count/",
                         "partitions/",

@@ -64,12 +64,12 @@ class SecretPathsTest {
             Bytes whole = Bytes.utf8(payload);
             Bytes scrubbed = paths.scrub(whole, JSON).orElse(null);
 
-            assertThat(paths.mayBeScrubbed(whole, JSON, Headers.empty()))
+            assertThat(paths.countNullSecrets(whole, JSON, Headers.empty()))
                     .as(payload)
-                    .isFalse();
-            assertThat(paths.mayBeScrubbed(scrubbed, JSON, Headers.empty()))
+                    .isZero();
+            assertThat(paths.countNullSecrets(scrubbed, JSON, Headers.empty()))
                     .as(payload)
-                    .isTrue();
+                    .isOne();
         }
     }
 

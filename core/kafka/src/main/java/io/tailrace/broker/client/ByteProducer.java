@@ -24,7 +24,6 @@ import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.errors.InterruptException;
 import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Tailrace's Kafka producer, which commits a transaction only after Kafka has answered for all its records.
@@ -33,9 +32,8 @@ import org.jspecify.annotations.Nullable;
  * commit request. If it is descheduled in between, it commits without the records that were added meanwhile, and
  * reports success.
  *
- * <p>A producer that has dropped records, by an abort or {@link #onRecordsDropped}, fails every later flush and begins
- * no transaction. Its caller may have gone on in memory as if they were written, so it must start again from its last
- * commit, with a new producer.
+ * <p>A producer that has aborted a transaction fails every later flush and begins no transaction. Its caller may have
+ * gone on in memory as if the records were written, so it must start again from its last commit, with a new producer.
  */
 public class ByteProducer extends KafkaProducer<byte[], byte[]> {
 
@@ -50,8 +48,7 @@ public class ByteProducer extends KafkaProducer<byte[], byte[]> {
     private final ExecutorService flusher = new ThreadPoolExecutor(
             0, 1, 1, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), task -> Daemons.thread("kafka-flush", task));
 
-    /** Why records were dropped; null if none were. */
-    private volatile @Nullable Exception dropCause;
+    private volatile boolean hasAborted;
 
     protected ByteProducer(Map<String, Object> settings) {
         super(
@@ -117,22 +114,14 @@ public class ByteProducer extends KafkaProducer<byte[], byte[]> {
     @Override
     public void abortTransaction() {
         // First, because the broker also aborts the transaction if this call fails.
-        onRecordsDropped(new KafkaException("a transaction was aborted"));
+        hasAborted = true;
         super.abortTransaction();
     }
 
-    /** Reports that records which were handed to this producer will never be visible. Callable from any thread. */
-    protected final void onRecordsDropped(Exception cause) {
-        if (dropCause == null) {
-            dropCause = cause;
-        }
-    }
-
-    /** @throws KafkaException if this producer has dropped records */
+    /** @throws KafkaException if this producer has aborted a transaction */
     protected final void requireNothingDropped() {
-        Exception cause = dropCause;
-        if (cause != null) {
-            throw new KafkaException("work since the last commit must be repeated: " + cause.getMessage(), cause);
+        if (hasAborted) {
+            throw new KafkaException("work since the last commit must be repeated: a transaction was aborted");
         }
     }
 

@@ -85,10 +85,10 @@ public final class KafkaPropertyRules {
         addFixed("isolation.level", "read_committed");
         addFixed("enable.auto.commit allow.auto.create.topics enable.transactional.statestores", "false");
         addFixed("auto.offset.reset", "none");
+        addFixed("processing.guarantee", "exactly_once_v2");
         addFixed("group.protocol", "classic");
         addSetBy("bootstrap.servers", "kafka.bootstrap-servers");
         addSetBy("application.id", "namespace");
-        addSetBy("processing.guarantee", "router.guarantee");
         addSetBy("commit.interval.ms", "router.commit-interval");
         addSetBy("num.stream.threads", "router.threads");
         addSetBy("state.dir", "router.state-directory");

@@ -31,6 +31,7 @@ public final class Activity {
 
     private final Map<String, Supplier<Map<String, PauseKind>>> pausesByChannel = new ConcurrentHashMap<>();
     private volatile List<Cause> rules = List.of();
+    private volatile Supplier<List<String>> awaitedSources = List::of;
     private Counts counts = new Counts();
 
     record Counts(Map<Subject, OutcomeCounts> tallies, Set<Cause> failures) {
@@ -79,6 +80,11 @@ public final class Activity {
         pausesByChannel.put(channel, pauses);
     }
 
+    /** @param sources returns the {@code ce_source} of those that a router's commands wait for, without blocking */
+    public void watchAwaitedSources(Supplier<List<String>> sources) {
+        awaitedSources = sources;
+    }
+
     /** Says by which rules a router decides from now on. */
     public void appliesRules(String instanceId, String digest) {
         rules = List.of(new Cause(Kind.RULES, new Subject("", instanceId), digest));
@@ -97,11 +103,12 @@ public final class Activity {
         return taken;
     }
 
-    /** Returns the pauses and the rules that hold now. */
+    /** Returns the pauses, rules and waits that hold now. */
     List<Cause> states() {
         List<Cause> causes = new ArrayList<>(rules);
         pausesByChannel.forEach((channel, pauses) -> pauses.get()
                 .forEach((name, kind) -> causes.add(new Cause(Kind.PAUSED, subject(channel, name), kind.text()))));
+        awaitedSources.get().forEach(source -> causes.add(Cause.ofPart(Kind.AWAITS_SOURCE, source)));
         return causes;
     }
 

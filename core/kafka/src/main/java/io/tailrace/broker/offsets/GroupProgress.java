@@ -17,6 +17,7 @@ import java.util.function.ToLongFunction;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.TimeoutException;
 
@@ -47,10 +48,13 @@ public record GroupProgress(Map<TopicPartition, OffsetMetadata> partitions) {
 
     /** Has no partitions if the group has never committed. */
     public static GroupProgress read(Admin admin, String group) {
+        return of(AdminCalls.committedOffsets(admin, group));
+    }
+
+    static GroupProgress of(Map<TopicPartition, OffsetAndMetadata> offsets) {
         Map<TopicPartition, OffsetMetadata> partitions = new HashMap<>();
-        AdminCalls.committedOffsets(admin, group)
-                .forEach((partition, committed) ->
-                        partitions.put(partition, OffsetMetadata.parse(committed.offset(), committed.metadata())));
+        offsets.forEach((partition, committed) ->
+                partitions.put(partition, OffsetMetadata.parse(committed.offset(), committed.metadata())));
         return new GroupProgress(partitions);
     }
 

@@ -131,6 +131,12 @@ public record OffsetCheckpoint(TailraceConfig config, String group) {
         return isRouter() ? new RewoundOffsets(config).find(admin, committed) : Map.of();
     }
 
+    /** Returns the group's offsets, or its checkpoint if Kafka has none. A router's checkpoint has further topics. */
+    public GroupProgress progress(Admin admin) {
+        GroupProgress committed = GroupProgress.read(admin, group);
+        return committed.partitions().isEmpty() ? GroupProgress.of(saved(admin)) : committed;
+    }
+
     /** Returns the saved offsets of the topics that still exist. */
     Map<TopicPartition, OffsetAndMetadata> saved(Admin admin) {
         return parse(admin, readStored().get(OFFSETS_KEY));

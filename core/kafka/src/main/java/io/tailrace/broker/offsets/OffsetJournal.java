@@ -8,7 +8,6 @@ import io.tailrace.broker.topic.TopicCatalog;
 import io.tailrace.broker.topic.TopicProvisioner;
 import io.tailrace.broker.topic.TopicSpec;
 import io.tailrace.contract.StartRefused;
-import io.tailrace.contract.config.RouterConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.record.Bytes;
 import java.util.HashMap;
@@ -176,9 +175,7 @@ public final class OffsetJournal {
             Map<TopicPartition, Long> end =
                     AdminCalls.listOffsets(admin, List.of(journalPartition), OffsetSpec.latest());
             requireWriteAccess(admin);
-            if (outputGrew
-                    && end.containsValue(from.offset())
-                    && config.router().guarantee() == RouterConfig.Guarantee.EXACTLY_ONCE) {
+            if (outputGrew && end.containsValue(from.offset())) {
                 return false; // A router may have run without the journal, as release 0.1.0 does.
             }
             Map<TopicPartition, Long> journaled = new HashMap<>();

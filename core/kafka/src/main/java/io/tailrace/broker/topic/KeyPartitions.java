@@ -3,6 +3,7 @@ package io.tailrace.broker.topic;
 import io.tailrace.broker.client.ClientSettings;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.contract.record.Bytes;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -10,6 +11,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.ConsumerPartitionAssignor;
 import org.apache.kafka.clients.consumer.CooperativeStickyAssignor;
@@ -56,6 +58,15 @@ public final class KeyPartitions {
     /** Returns the partition that Kafka's default partitioner chooses among {@code count} partitions. */
     public static int partitionFor(byte[] key, int count) {
         return Utils.toPositive(Utils.murmur2(key)) % count;
+    }
+
+    /** Returns a key that begins with the prefix and belongs to the given one of {@code count} partitions. */
+    public static byte[] keyFor(String prefix, int partition, int count) {
+        return IntStream.iterate(0, n -> n + 1)
+                .mapToObj(n -> Bytes.utf8(prefix + n).array())
+                .filter(key -> partitionFor(key, count) == partition)
+                .findFirst()
+                .orElseThrow();
     }
 
     /**

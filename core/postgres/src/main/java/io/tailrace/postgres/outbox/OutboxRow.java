@@ -45,6 +45,11 @@ public record OutboxRow(
      * handler must not get the row, because its headers are malformed or it has a {@link StoredEvent#flaw}.
      */
     public Optional<StoredEvent> forHandler(Secrets secrets, Contracts contracts) {
+        return forHandler(secrets, contracts, null);
+    }
+
+    /** @param nullSecrets the header {@link HeaderName#NULL_SECRETS} of the event's dead letter */
+    public Optional<StoredEvent> forHandler(Secrets secrets, Contracts contracts, @Nullable String nullSecrets) {
         HeadersColumn custom = HeadersColumn.parse(headersJson);
         Headers.Builder headers = Headers.builder()
                 .put(HeaderName.CE_SPECVERSION, "1.0")
@@ -61,7 +66,8 @@ public record OutboxRow(
                 .putIfPresent(HeaderName.CE_USERROLES, origin.userRoles())
                 .putIfPresent(HeaderName.CE_CORRELATIONID, origin.correlationId())
                 .putIfPresent(HeaderName.CE_CAUSATIONID, origin.causationId())
-                .putIfPresent(HeaderName.TRACEPARENT, origin.traceparent());
+                .putIfPresent(HeaderName.TRACEPARENT, origin.traceparent())
+                .putIfPresent(HeaderName.NULL_SECRETS, nullSecrets);
         custom.valid().forEach(headers::add);
         return Optional.of(new StoredEvent(headers.build(), payload))
                 .filter(event -> custom.problems().isEmpty()

@@ -11,8 +11,8 @@ import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
- * Finds what waits for the end of the thread's transaction. Such a callback must see its own row's context and a durable
- * commit. Whatever this class cannot inspect counts as a callback. Stateless.
+ * Finds what waits for the end of the thread's transaction. Such a callback must see its own row's context, and run
+ * with the commit. Whatever this class cannot inspect counts as a callback. Stateless.
  */
 final class CommitCallbacks {
     /** Their subclasses do not count, because those may do more at a commit. */

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.zaxxer.hikari.HikariDataSource;
 import io.tailrace.contract.config.ContractsConfig;
 import io.tailrace.contract.config.InboundConfig;
-import io.tailrace.contract.config.RouterConfig.Guarantee;
+import io.tailrace.contract.config.RoutesConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.record.OutboxMode;
 import io.tailrace.spring.settings.SpringSettings;
@@ -51,7 +51,7 @@ class SettingsTest {
                   engine: {}
                   source.password: ${NO_PASSWORD:${file:%s}}
                   topics: {maxMessageBytes: 2MB, auto_create: "off", raw-retention: P20D}
-                  router.guarantee: AT_LEAST_ONCE
+                  router: {guarantee: EXACTLY_ONCE, routes.default: NONE}
                   executor:
                     workers: ${shop.workers}
                     retry-by-name:
@@ -66,7 +66,7 @@ class SettingsTest {
             assertThat(config.topics().maxMessageBytes()).isEqualTo(2 << 20);
             assertThat(config.topics().autoCreate()).isFalse();
             assertThat(config.topics().rawRetention()).hasDays(20);
-            assertThat(config.router().guarantee()).isEqualTo(Guarantee.AT_LEAST_ONCE);
+            assertThat(config.router().routes().byDefault()).isEqualTo(RoutesConfig.Default.NONE);
             assertThat(config.console().enabled()).isFalse();
             var executor = config.executor();
             assertThat(executor.workers()).isEqualTo(3);

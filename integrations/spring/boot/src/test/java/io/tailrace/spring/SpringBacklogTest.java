@@ -41,7 +41,7 @@ import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.jdbc.core.JdbcTemplate;
 
 /**
- * Backlogs of commands and events share flushes and transactions under Spring's managers, and each row stays on its own.
+ * Backlogs of commands and events share transactions under Spring's managers, and each row stays on its own.
  * A busy machine may split any group, so a scenario repeats until its rows have shared, and checks every round.
  */
 @RealParts
@@ -128,22 +128,14 @@ class SpringBacklogTest {
 
         @ParameterizedTest
         @EnumSource
-        void rowsAloneShareAFlushUnlessTheyHaveACallback(Kind kind) {
+        void rowsAloneCommitDurablyWithOrWithoutACallback(Kind kind) {
             List<Row> rows = rows(20, n -> Row.of(n % 10 == 4 ? Action.CALL_BACK : Action.NOTHING));
-            repeatUntil(() -> {
-                List<Stored> effects = drain(kind, "job.alone", rows);
+            List<Stored> effects = drain(kind, "job.alone", rows);
 
-                assertThat(effects).map(Stored::id).isEqualTo(ids(20));
-                assertThat(effects).map(Stored::xid).doesNotHaveDuplicates();
-                assertThat(List.of(effects.get(4), effects.get(14)))
-                        .map(Stored::flush)
-                        .containsOnly("on");
-                assertThat(jobs.callbacks).containsExactly(committed(4), committed(14));
-                return effects.stream()
-                                .filter(effect -> effect.flush().equals("off"))
-                                .count()
-                        >= 5;
-            });
+            assertThat(effects).map(Stored::id).isEqualTo(ids(20));
+            assertThat(effects).map(Stored::xid).doesNotHaveDuplicates();
+            assertThat(effects).map(Stored::flush).containsOnly("on");
+            assertThat(jobs.callbacks).containsExactly(committed(4), committed(14));
         }
 
         @ParameterizedTest

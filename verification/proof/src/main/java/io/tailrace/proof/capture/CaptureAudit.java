@@ -2,6 +2,7 @@ package io.tailrace.proof.capture;
 
 import io.tailrace.broker.client.KafkaHeaders;
 import io.tailrace.contract.header.HeaderName;
+import io.tailrace.contract.header.Mark;
 import io.tailrace.contract.record.RecordKind;
 import io.tailrace.embedded.harness.SqlRunner;
 import io.tailrace.embedded.harness.TopicScan;
@@ -72,6 +73,9 @@ public final class CaptureAudit {
 
     private String count(ConsumerRecord<byte[], byte[]> record) {
         String id = header(record, HeaderName.CE_ID);
+        if (Mark.is(KafkaHeaders.fromKafka(record.headers()))) {
+            return id;
+        }
         RecordType type = header(record, HeaderName.KIND).equals(RecordKind.CONTROL.text())
                 ? RecordType.CANCELLATION
                 : RecordType.ROW;

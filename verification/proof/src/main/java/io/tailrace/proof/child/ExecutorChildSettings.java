@@ -45,7 +45,13 @@ public record ExecutorChildSettings(ChildSettings common, String name, boolean s
                 .set("executor.external-lease", LEASE.toMillis() + "ms")
                 .set("executor.retry", RETRY)
                 // Each kill costs a running external handler an attempt, and must not make a dead letter.
-                .set("executor.retry-by-name", Map.of(LimitedHandlers.PREFIX + "*", Map.of("max-attempts", 1_000)))
+                .set(
+                        "executor.retry-by-name",
+                        Map.of(
+                                LimitedHandlers.PREFIX + "*",
+                                Map.of("max-attempts", 1_000),
+                                ScriptedHandler.CONTINUING_COMMAND,
+                                Map.of("on-dead-letter", "continue")))
                 .set("subscriptions." + ScriptedEventHandler.SUBSCRIPTION, SUBSCRIPTION)
                 .set("limits", LimitedHandlers.LIMITS));
     }

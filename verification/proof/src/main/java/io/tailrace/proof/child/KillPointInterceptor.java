@@ -31,14 +31,8 @@ public final class KillPointInterceptor
         IN_HANDLER,
         /** At least two handlers have written their effects in one transaction, which is not committed yet. */
         IN_SHARED_TRANSACTION,
-        /** The worker's previous command, of another key, has committed, and that commit is not flushed yet. */
-        BEFORE_FLUSH,
-        /** The same. The handler then crashes PostgreSQL at once, before anything else flushes. */
-        DATABASE_CRASH_BEFORE_FLUSH,
-        /** These three are the same for the events of a subscription. */
+        /** The same for the events of a subscription. */
         IN_SHARED_EVENT_TRANSACTION,
-        BEFORE_EVENT_FLUSH,
-        DATABASE_CRASH_BEFORE_EVENT_FLUSH,
         /** The row is stamped as waiting, and its retry record is not sent yet. */
         BEFORE_RETRY_RECORD,
         /** A row dispatched from a lane is complete, and the reply to the router is not sent yet. */

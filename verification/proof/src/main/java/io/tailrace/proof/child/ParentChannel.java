@@ -111,11 +111,6 @@ public final class ParentChannel implements BatchListener {
 
     /** Blocks the calling thread until {@link #GO}, if the parent requested a stop at this step. */
     public void onStep(Enum<?> step) {
-        onStep(step, () -> {});
-    }
-
-    /** @param first runs before the parent learns of the stop */
-    void onStep(Enum<?> step, Runnable first) {
         Breakpoint current = breakpoint.get();
         if (current == null || !current.step().equals(step.name())) {
             return;
@@ -124,7 +119,6 @@ public final class ParentChannel implements BatchListener {
             // The parent sends no new request before the report. Two concurrent calls may count as one.
             breakpoint.compareAndSet(current, new Breakpoint(current.step(), current.remainingHits() - 1));
         } else if (breakpoint.compareAndSet(current, null)) {
-            first.run();
             report(AT + step);
             go.acquireUninterruptibly();
         }

@@ -1,13 +1,11 @@
 package io.tailrace.proof.child;
 
-import io.tailrace.contract.config.RouterConfig.Guarantee;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.embedded.harness.ConfigTree;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 
 /**
@@ -15,9 +13,8 @@ import java.util.Map;
  *
  * @param instance the instance id, which is kept across restarts
  * @param stateDirectory the state directory, which is kept across restarts
- * @param guarantee at-least-once selects the control run
  */
-public record RouterChildSettings(ChildSettings common, String instance, Path stateDirectory, Guarantee guarantee) {
+public record RouterChildSettings(ChildSettings common, String instance, Path stateDirectory) {
 
     /** The router adds jitter of ±20 %. */
     public static final Duration RETRY_DELAY = Duration.ofSeconds(2);
@@ -96,15 +93,8 @@ public record RouterChildSettings(ChildSettings common, String instance, Path st
                 .set("kafka.properties", ChildSettings.shortSession("acceptable.recovery.lag", "100000000"))
                 .set("router.instance-id", instance)
                 .set("router.state-directory", stateDirectory.toString())
-                .set(
-                        "router.guarantee",
-                        guarantee.name().toLowerCase(Locale.ROOT).replace('_', '-'))
                 .set("router.retry", retry(routes.delay(), routes.delay().multipliedBy(2)))
                 .set("router.routes", Map.of("default", "none", "rules", rules(routes)));
-        if (guarantee == Guarantee.AT_LEAST_ONCE) {
-            // By default, a commit follows a send so closely that all kills of a short run can miss the gap.
-            file.set("router.commit-interval", "1s");
-        }
         return ChildSettings.read(file);
     }
 
@@ -118,7 +108,15 @@ public record RouterChildSettings(ChildSettings common, String instance, Path st
     private static List<Map<String, Object>> rules(RouteVersion routes) {
         List<Map<String, Object>> rules = new ArrayList<>();
         rules.add(rule(SHOP + ".*", SHOP));
-        rules.add(Map.of("pattern", SMALL + ".*", "topic", topic(SMALL), "legacy-topic", topic(LEGACY)));
+        rules.add(Map.of(
+                "pattern",
+                SMALL + ".*",
+                "topic",
+                topic(SMALL),
+                "legacy-topic",
+                topic(LEGACY),
+                "on-dead-letter",
+                "continue"));
         // Always use the short delay, so that these rows are delivered soon after their topic is recreated.
         rules.add(Map.of("pattern", DELETED + ".*", "topic", topic(DELETED), "retry", retry(RETRY_DELAY, RETRY_DELAY)));
         for (int i = 1; i <= routes.deployment(); i++) {
@@ -135,11 +133,10 @@ public record RouterChildSettings(ChildSettings common, String instance, Path st
     }
 
     public List<String> arguments() {
-        return common.arguments(instance, stateDirectory, guarantee.name());
+        return common.arguments(instance, stateDirectory);
     }
 
     static RouterChildSettings parse(String[] arguments) {
-        return new RouterChildSettings(
-                ChildSettings.parse(arguments), arguments[4], Path.of(arguments[5]), Guarantee.valueOf(arguments[6]));
+        return new RouterChildSettings(ChildSettings.parse(arguments), arguments[4], Path.of(arguments[5]));
     }
 }

@@ -16,7 +16,7 @@ public final class ScriptedEventHandler implements EventHandler {
 
     static final String PREFIX = "proved.";
 
-    /** The name of the events that have a transaction each, and share flushes. */
+    /** The name of the events that have a transaction each. */
     public static final String ALONE = PREFIX + "alone";
 
     /** The name of the events that may share a transaction. */
@@ -27,12 +27,10 @@ public final class ScriptedEventHandler implements EventHandler {
 
     private final ParentChannel parent;
     private final boolean sharing;
-    private final UnflushedCommits unflushed;
 
     ScriptedEventHandler(ParentChannel parent, boolean sharing) {
         this.parent = parent;
         this.sharing = sharing;
-        this.unflushed = UnflushedCommits.ofEvents(parent);
     }
 
     @Override
@@ -56,9 +54,7 @@ public final class ScriptedEventHandler implements EventHandler {
         if (event.attempt() == 1 && event.payloadAs(Long.class) % FAILS_ONE_IN == 0) {
             return Result.failure("as it was told");
         }
-        if (!sharing) {
-            unflushed.observe(event);
-        } else if (ScriptedHandler.continuesTransaction(event.connection())) {
+        if (sharing && ScriptedHandler.continuesTransaction(event.connection())) {
             parent.onStep(ExecutorStep.IN_SHARED_EVENT_TRANSACTION);
         }
         return Result.success();

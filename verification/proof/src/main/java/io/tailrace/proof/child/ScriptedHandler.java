@@ -25,6 +25,9 @@ public final class ScriptedHandler implements CommandHandler {
     /** The name of the commands that run alone. */
     public static final String COMMAND = "prove";
 
+    /** The name of the commands that run alone, and whose dead letters let their keys continue. */
+    public static final String CONTINUING_COMMAND = "prove-continuing";
+
     /** The name of the commands that may share a transaction. */
     public static final String SHARING_COMMAND = "prove-sharing";
 
@@ -60,11 +63,9 @@ public final class ScriptedHandler implements CommandHandler {
     private final Clock clock;
     private final String jdbcUrl;
     private final boolean sharing;
-    private final UnflushedCommits unflushed;
 
     ScriptedHandler(ExecutorChildSettings settings, ParentChannel parent, Clock clock, boolean sharing) {
         this.sharing = sharing;
-        this.unflushed = UnflushedCommits.ofCommands(parent);
         this.settings = settings;
         this.parent = parent;
         this.clock = clock;
@@ -73,7 +74,7 @@ public final class ScriptedHandler implements CommandHandler {
 
     @Override
     public Set<String> names() {
-        return Set.of(sharing ? SHARING_COMMAND : COMMAND);
+        return sharing ? Set.of(SHARING_COMMAND) : Set.of(COMMAND, CONTINUING_COMMAND);
     }
 
     @Override
@@ -102,9 +103,7 @@ public final class ScriptedHandler implements CommandHandler {
         if (settings.separateConnection() && result instanceof Result.Success && !tryInsertEffectSeparately(command)) {
             result = connectionUnavailable();
         }
-        if (UnflushedCommits.concerns(command)) {
-            unflushed.observe(command);
-        } else if (!sharing) {
+        if (!sharing) {
             Wait.millis(ThreadLocalRandom.current().nextInt(MAX_WORK_MS));
             parent.onStep(KillPointInterceptor.ExecutorStep.IN_HANDLER);
         } else if (continuesTransaction(command.connection())) {

@@ -150,7 +150,7 @@ public final class SwarmMain {
     private static ConfigTree file(ChildSettings common, int renames) {
         String handled = renamed(SUBSCRIPTION, renames);
         String hooked = renamed(HOOKED, renames);
-        Map<String, String> stops = Map.of("on-dead-letter", "halt-key");
+        Map<String, String> continues = Map.of("on-dead-letter", "continue");
         return common.file()
                 .set("executor.external-lease", LEASE)
                 .set("kafka.properties", ChildSettings.shortSession("reconnect.backoff.max.ms", "500"))
@@ -158,19 +158,10 @@ public final class SwarmMain {
                 .set("inbound." + INBOUND + ".topics", List.of(SENDER_TOPIC))
                 .set(
                         "executor.retry-by-name",
-                        Map.of("swarm.free.stops.*", stops, "swarm.limited.stops.*", stops, HOOKED_PREFIX + "*", stops))
-                .set(
-                        "subscriptions." + handled,
-                        Map.of(
-                                "events",
-                                List.of("swarm.free.*", LIMITED),
-                                "retry",
-                                RETRY,
-                                "on-dead-letter",
-                                "halt-key"))
+                        Map.of("swarm.free.continues.*", continues, "swarm.limited.continues.*", continues))
+                .set("subscriptions." + handled, Map.of("events", List.of("swarm.free.*", LIMITED), "retry", RETRY))
                 .set("subscriptions." + hooked + ".events", List.of(HOOKED_PREFIX + "*"))
                 .set("subscriptions." + hooked + ".retry", RETRY)
-                .set("subscriptions." + hooked + ".on-dead-letter", "halt-key")
                 .set(
                         "limits.swarm-hooked",
                         Map.of("subscription", hooked, "events", List.of(hookedName(true)), "rate", RATE))

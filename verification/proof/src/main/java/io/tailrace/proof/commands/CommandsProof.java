@@ -44,7 +44,7 @@ public final class CommandsProof {
     private static final long OUTAGE_MS = ExecutorChildSettings.RETRY_BUDGET.toMillis() * 3 / 2;
 
     private static final int ROWS_PER_OUTAGE = 150;
-    private static final int KILLS_PER_FLUSH_FAULT = 8;
+    private static final int KILLS_PER_EVENT_FAULT = 8;
     private static final int KILLS_PER_ROUND = 4;
     private static final Duration REBALANCE_TIMEOUT = Duration.ofSeconds(30);
     private static final int MEASURED_COMMANDS = 400;
@@ -113,15 +113,9 @@ public final class CommandsProof {
             kills.add(point);
             testbed.log("%d of %d kills, the last one at %s".formatted(i, settings.kills(), EnumCounts.key(point)));
             awaitSplit();
-            // A control run commits each effect on a connection of its own, which flushes every earlier commit.
-            if (!settings.isControl() && i % KILLS_PER_FLUSH_FAULT == 2) {
-                faults.injectBeforeFlush();
-                testbed.log("Killed an executor and crashed the database, each before a flush");
-                supervise();
-            }
-            if (!settings.isControl() && i % KILLS_PER_FLUSH_FAULT == 3) {
-                faults.injectIntoEvents(events);
-                testbed.log("Killed executors and crashed the database while events shared transactions and flushes");
+            if (!settings.isControl() && i % KILLS_PER_EVENT_FAULT == 3) {
+                faults.killInSharedEventTransaction(events);
+                testbed.log("Killed an executor while events shared a transaction");
                 supervise();
             }
             if (i == (settings.kills() + 1) / 2) {
@@ -193,11 +187,6 @@ public final class CommandsProof {
         verdict.expectNonZero(
                 "sharedTransactions", sizes.size(), "No shared transaction committed, so sharing is untested.");
         verdict.put("effectsInSharedTransactions", sizes.stream().reduce(0L, Long::sum));
-        verdict.expectNonZero(
-                "crashesBeforeFlush",
-                faults.faultsBeforeFlush(),
-                "Nothing crashed between a commit and its flush, so shared flushes are untested.");
-        verdict.put("commitsUndone", faults.commitsUndone());
     }
 
     /** Crashes the broker, then the database. Neither outage may cost a command an attempt. */

@@ -4,6 +4,8 @@ import io.tailrace.embedded.harness.SqlRunner;
 import io.tailrace.embedded.harness.Wait;
 import io.tailrace.proof.child.HandlerScript;
 import io.tailrace.proof.child.HandlerScript.FinalOutcome;
+import io.tailrace.proof.child.ScriptedHandler;
+import io.tailrace.proof.delivery.DeliveryChecker;
 import io.tailrace.proof.load.RowInserter;
 import io.tailrace.proof.load.WriterPool;
 import java.sql.Connection;
@@ -99,7 +101,12 @@ final class CommandsWorkload implements WriterPool.Writer {
     private void insertRow(Connection connection) throws SQLException {
         String key = number + "/" + random.nextInt(KEYS_PER_WRITER);
         int choice = random.nextInt(200);
-        if (choice < 80) {
+        if (choice < 8) {
+            // The last replay follows a repair, so it frees every one of these keys.
+            FinalOutcome outcome = random.nextInt(4) == 0 ? FinalOutcome.REJECTED : FinalOutcome.WELL;
+            String stopping = DeliveryChecker.STOPPING_KEYS + number + "/" + random.nextInt(3);
+            inserts.insertCommand(connection, stopping, 0, new HandlerScript(0, 0, 0, outcome));
+        } else if (choice < 80) {
             inserts.insertCommand(connection, IN_COMMIT_ORDER + key, 0, HandlerScript.WELL);
         } else if (choice < 96) {
             inserts.insertCommand(connection, IN_COMMIT_ORDER + key, 0, HandlerScript.failing(1 + random.nextInt(2)));
@@ -119,7 +126,12 @@ final class CommandsWorkload implements WriterPool.Writer {
             inserts.insertCommand(connection, key, 0, new HandlerScript(0, 2, random.nextInt(2), FinalOutcome.WELL));
         } else if (choice < 191) {
             FinalOutcome[] poison = {FinalOutcome.REJECTED, FinalOutcome.EXHAUSTED, FinalOutcome.NEVER};
-            inserts.insertCommand(connection, key, 0, new HandlerScript(0, 0, 0, poison[random.nextInt(3)]));
+            inserts.insertCommand(
+                    connection,
+                    ScriptedHandler.CONTINUING_COMMAND,
+                    key,
+                    0,
+                    new HandlerScript(0, 0, 0, poison[random.nextInt(3)]));
         } else {
             cancelAndSchedule(connection, key);
         }

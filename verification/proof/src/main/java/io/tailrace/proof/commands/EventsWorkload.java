@@ -11,14 +11,14 @@ import java.sql.SQLException;
 
 /**
  * Publishes events for {@link ScriptedEventHandler} through all kills and outages of the crash test. They come in bursts,
- * so that they share transactions and flushes. Each payload is a number that rises within its key.
+ * so that they share transactions. Each payload is a number that rises within its key.
  */
 final class EventsWorkload {
 
     private static final int STEADY_BURST = 20;
     private static final int STEADY_KEYS = 7;
 
-    /** Far more than the workers, because keys share a flush only while others wait for a worker. */
+    /** Far more than the workers, because keys share a transaction only while others wait for a worker. */
     private static final int BACKLOG_KEYS = 100;
 
     private static final String CREATE_TABLES = """
@@ -69,13 +69,9 @@ final class EventsWorkload {
         return new EventsWorkload(testbed);
     }
 
-    /** Adds a backlog of one name. A crash may come during the insert, which then adds all its rows or none. */
-    void addBacklog(String name) {
-        try {
-            testbed.sql.execute(insertSql(name, "backlog/", BACKLOG_KEYS, 2 * BACKLOG_KEYS));
-        } catch (SQLException crashed) {
-            testbed.log("No events were added: " + crashed.getMessage());
-        }
+    /** Adds a backlog of events that may share transactions. */
+    void addBacklog() throws SQLException {
+        testbed.sql.execute(insertSql(ScriptedEventHandler.SHARING, "backlog/", BACKLOG_KEYS, 2 * BACKLOG_KEYS));
     }
 
     /** Waits for the remaining events, once the writers have stopped. */

@@ -13,9 +13,7 @@ import io.tailrace.proof.child.HandlerScript;
 import io.tailrace.proof.child.KillPointInterceptor;
 import io.tailrace.proof.child.LimitedHandlers;
 import io.tailrace.proof.child.ParentChannel;
-import io.tailrace.proof.child.ScriptedEventHandler;
 import io.tailrace.proof.child.ScriptedHandler;
-import io.tailrace.proof.child.UnflushedCommits;
 import io.tailrace.proof.load.RowInserter;
 import io.tailrace.proof.load.WriterPool;
 import java.sql.Connection;
@@ -52,9 +50,7 @@ final class ExecutorFaults {
     private static final Duration FEED_INTERVAL = Duration.ofMillis(200);
     private static final String NOW_MICROS = "SELECT (extract(epoch FROM now()) * 1000000)::bigint";
 
-    /** Far more than the workers, because keys share a flush only while others wait for a worker. */
-    private static final int QUICK_KEYS = 150;
-
+    private static final int SHARING_KEYS = 150;
     private static final String SHARING_PREFIX = "sharing/";
     private static final int SHARING_BURST = 20;
 
@@ -90,12 +86,10 @@ final class ExecutorFaults {
 
     private final List<String> limitedRunsOfKilled = new ArrayList<>();
     private final List<LimitsChecker.Cut> cuts = new ArrayList<>();
-    private final RowInserter quickInserts = new RowInserter(RowInserter.PROOF_WRITER + 2);
+    private final RowInserter burstInserts = new RowInserter(RowInserter.PROOF_WRITER + 2);
 
     private int faultsInSharedTransactions;
     private int freezesThatLostPermits;
-    private int faultsBeforeFlush;
-    private int commitsUndoneOfKilled;
 
     /** Starts both executors and waits until they run. */
     ExecutorFaults(Testbed testbed, WriterPool writers, KillSettings settings) throws SQLException {
@@ -138,73 +132,18 @@ final class ExecutorFaults {
         return point;
     }
 
-    /**
-     * Kills an executor, and then crashes the database, each between a commit and its flush. The crash comes last, because
-     * the engine may need a restart after it.
-     */
-    void injectBeforeFlush() throws SQLException {
-        killAt(KillPointInterceptor.ExecutorStep.BEFORE_FLUSH, this::addQuickBacklog);
-        crashDatabaseAt(KillPointInterceptor.ExecutorStep.DATABASE_CRASH_BEFORE_FLUSH, this::addQuickBacklog);
-    }
-
-    /** Does the same to events, after it has killed an executor in one of their shared transactions. */
-    void injectIntoEvents(EventsWorkload events) throws SQLException {
-        ProofProcess.RowFeed alone = () -> events.addBacklog(ScriptedEventHandler.ALONE);
-        killAt(
-                KillPointInterceptor.ExecutorStep.IN_SHARED_EVENT_TRANSACTION,
-                () -> events.addBacklog(ScriptedEventHandler.SHARING));
-        faultsInSharedTransactions++;
-        killAt(KillPointInterceptor.ExecutorStep.BEFORE_EVENT_FLUSH, alone);
-        crashDatabaseAt(KillPointInterceptor.ExecutorStep.DATABASE_CRASH_BEFORE_EVENT_FLUSH, alone);
-    }
-
-    private void killAt(KillPointInterceptor.ExecutorStep step, ProofProcess.RowFeed feed) throws SQLException {
+    void killInSharedEventTransaction(EventsWorkload events) throws SQLException {
         int victim = random.nextInt(2);
-        executors.get(victim).blockAt(step, 1, FEED_INTERVAL, feed);
+        executors
+                .get(victim)
+                .blockAt(
+                        KillPointInterceptor.ExecutorStep.IN_SHARED_EVENT_TRANSACTION,
+                        1,
+                        FEED_INTERVAL,
+                        events::addBacklog);
         restart(victim);
+        faultsInSharedTransactions++;
         requireRunning();
-    }
-
-    private void crashDatabaseAt(KillPointInterceptor.ExecutorStep step, ProofProcess.RowFeed feed)
-            throws SQLException {
-        long from = testbed.sql.number(NOW_MICROS);
-        ProofProcess crasher = executors.get(random.nextInt(2));
-        crasher.blockAt(step, 1, FEED_INTERVAL, feed);
-        testbed.postgres.stopImmediate();
-        testbed.postgres.start();
-        // The database is back so soon that a limited run may outlast its executor's session.
-        cuts.add(new LimitsChecker.Cut(from, testbed.sql.number(NOW_MICROS)));
-        crasher.send(ParentChannel.GO);
-        faultsBeforeFlush++;
-    }
-
-    /** The crash may come during the insert, which then adds all its rows or none. */
-    private void addQuickBacklog() {
-        try (Connection connection = testbed.sql.connect()) {
-            if (!isPending(connection, UnflushedCommits.KEY_PREFIX)) {
-                connection.setAutoCommit(false);
-                for (int i = 0; i < 2 * QUICK_KEYS; i++) {
-                    quickInserts.insertCommand(
-                            connection, UnflushedCommits.KEY_PREFIX + i % QUICK_KEYS, 0, HandlerScript.WELL);
-                }
-                connection.commit();
-            }
-        } catch (SQLException crashed) {
-            testbed.log("No backlog was added: " + crashed.getMessage());
-        }
-    }
-
-    int faultsBeforeFlush() {
-        return faultsBeforeFlush;
-    }
-
-    /** How many of those database crashes are known to have undone a commit. */
-    int commitsUndone() {
-        return commitsUndoneOfKilled
-                + executors.stream()
-                        .mapToInt(executor ->
-                                executor.reports(UnflushedCommits.UNDONE).size())
-                        .sum();
     }
 
     /** The attempts, by command id, that faults may rightly have cost: handler timeouts, and crashes of a suspected command. */
@@ -275,20 +214,20 @@ final class ExecutorFaults {
     private void addSharingBurst() throws SQLException {
         trickle();
         try (Connection connection = testbed.sql.connect()) {
-            if (!isPending(connection, SHARING_PREFIX)) {
+            if (!isBurstPending(connection)) {
                 connection.setAutoCommit(false);
-                String key = SHARING_PREFIX + random.nextInt(QUICK_KEYS);
+                String key = SHARING_PREFIX + random.nextInt(SHARING_KEYS);
                 for (int i = 0; i < SHARING_BURST; i++) {
-                    quickInserts.insertCommand(connection, true, key, 0, HandlerScript.WELL);
+                    burstInserts.insertCommand(connection, true, key, 0, HandlerScript.WELL);
                 }
                 connection.commit();
             }
         }
     }
 
-    private static boolean isPending(Connection connection, String keyPrefix) throws SQLException {
+    private static boolean isBurstPending(Connection connection) throws SQLException {
         String pending = "SELECT 1 FROM %s AND starts_with(ordering_key, '%s') LIMIT 1"
-                .formatted(RowInserter.PENDING_COMMANDS, keyPrefix);
+                .formatted(RowInserter.PENDING_COMMANDS, SHARING_PREFIX);
         return !SqlRunner.list(connection, pending, row -> true).isEmpty();
     }
 
@@ -338,8 +277,6 @@ final class ExecutorFaults {
 
     private void restart(int victim) {
         executors.get(victim).kill();
-        commitsUndoneOfKilled +=
-                executors.get(victim).reports(UnflushedCommits.UNDONE).size();
         timedOut.addAll(executors.get(victim).reports(ScriptedHandler.SLOW_RUN));
         limitedRunsOfKilled.addAll(executors.get(victim).reports(LimitedHandlers.REPORT));
         executors.set(victim, start(NAMES.get(victim)));

@@ -26,6 +26,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class DeliveryChecker {
 
+    /** Begins the keys whose dead letters stop them, as by default. None of their rows may be late. */
+    public static final String STOPPING_KEYS = "stops/";
+
     private static final class RowOutcomes {
         private final CommittedRow row;
         private int delivered;
@@ -122,13 +125,6 @@ public final class DeliveryChecker {
         return late.size();
     }
 
-    public List<String> missingIds() {
-        return rows.values().stream()
-                .filter(RowOutcomes::isMissing)
-                .map(each -> each.row.id())
-                .toList();
-    }
-
     /** Checks both rules. */
     public DeliveryFindings findings() {
         examples = new ViolationExamples();
@@ -169,6 +165,9 @@ public final class DeliveryChecker {
             }
             if (delivery.late() && outcomes.replays == 0) {
                 addOrderViolation(delivery, "is marked late but was never replayed");
+            }
+            if (delivery.late() && key.startsWith(STOPPING_KEYS)) {
+                addOrderViolation(delivery, "was overtaken, although its dead letter stops key " + key);
             }
             OrderScope scope = new OrderScope(delivery.topic(), key, delivery.late() ? delivery.replayId() : null);
             ObservedDelivery before = last.put(scope, delivery);

@@ -18,10 +18,11 @@ public final class RowInserter {
     /** The delay of commands that never become due during a proof. */
     public static final long FAR_AHEAD_MS = TimeUnit.DAYS.toMillis(7);
 
-    /** The FROM clause of all other commands that are still pending, except those of schedules. */
+    /** The FROM clause of all other commands that are still pending, except those of schedules and of stopped keys. */
     public static final String PENDING_COMMANDS =
             "tailrace.internal_command WHERE status = 'PENDING' AND run_at < now() + interval '1 hour' AND "
-                    + ScriptedHandler.IS_SCRIPTED;
+                    + ScriptedHandler.IS_SCRIPTED
+                    + " AND NOT EXISTS (SELECT FROM tailrace.internal_command h WHERE h.halts AND h.ordering_key = internal_command.ordering_key)";
 
     private static final String LARGE_PADDING = "x".repeat(3_000);
 
@@ -52,7 +53,13 @@ public final class RowInserter {
     public String insertCommand(
             Connection connection, boolean sharing, @Nullable String key, long delayMs, HandlerScript script)
             throws SQLException {
-        String name = sharing ? ScriptedHandler.SHARING_COMMAND : ScriptedHandler.COMMAND;
+        return insertCommand(
+                connection, sharing ? ScriptedHandler.SHARING_COMMAND : ScriptedHandler.COMMAND, key, delayMs, script);
+    }
+
+    public String insertCommand(
+            Connection connection, String name, @Nullable String key, long delayMs, HandlerScript script)
+            throws SQLException {
         UUID id = new RowId(RowId.Table.COMMAND, writer, commands++).uuid();
         String sql = "INSERT INTO tailrace.internal_command (id, command_name, ordering_key, payload, run_at)"
                 + " VALUES (?, ?, ?, ?::json, now() + ? * interval '1 ms')";

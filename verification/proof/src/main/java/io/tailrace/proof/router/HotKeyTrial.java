@@ -1,32 +1,26 @@
 package io.tailrace.proof.router;
 
 import io.tailrace.proof.Testbed;
+import io.tailrace.proof.delivery.DeliveryChecker;
 import io.tailrace.proof.router.TopicObserver.ObservedState;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
-import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
-/** Checks that other keys overtake a key whose large backlog is blocked by failing rows, and measures their latency. */
+/** Checks that other keys overtake a key whose large backlog is blocked by a failing row, and measures their latency. */
 final class HotKeyTrial {
 
     private static final int BLOCKED_ROWS = 1_000;
     private static final int OTHER_KEYS = 100;
 
-    /** Consecutive failing rows at the head of the key. Each is retried once and then becomes a dead letter. */
-    private static final int FAILING_ROWS = 2;
-
-    /** On a busy machine the retries can end before the router reaches the other keys. Each trial blocks twice as long. */
-    private static final int MAX_FAILING_ROWS = 8;
-
     private static final Duration MEASUREMENT_TIME = Duration.ofSeconds(2);
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(4);
-    private static final String KEY = "hot";
+    private static final String KEY = DeliveryChecker.STOPPING_KEYS + "hot";
 
     private final EventInserter events;
     private final TopicObserver observer;
@@ -39,23 +33,14 @@ final class HotKeyTrial {
         this.testbed = testbed;
     }
 
-    /** Returns after all rows are delivered or have become dead letters. */
+    /** Returns after the failing row has stopped the hot key, whose backlog waits for the last replay. */
     OtherKeysLatency measure() throws SQLException {
         // Warm-up.
         writeOtherKeys(MEASUREMENT_TIME.dividedBy(3));
         double beforeMs = p99(writeOtherKeys(MEASUREMENT_TIME));
-        for (int failingRows = FAILING_ROWS; ; failingRows *= 2) {
-            OtherKeysLatency result = blockHotKey(failingRows, beforeMs);
-            if (result.overtook() || failingRows >= MAX_FAILING_ROWS) {
-                return result;
-            }
-        }
-    }
-
-    private OtherKeysLatency blockHotKey(int failingRows, double beforeMs) throws SQLException {
         List<String> hot = new ArrayList<>();
-        for (int i = 0; i < failingRows + BLOCKED_ROWS; i++) {
-            hot.add(events.insert(i < failingRows ? RouterProofNames.UNROUTED : RouterProofNames.SHOP, KEY));
+        for (int i = 0; i <= BLOCKED_ROWS; i++) {
+            hot.add(events.insert(i == 0 ? RouterProofNames.UNROUTED : RouterProofNames.SHOP, KEY));
         }
         // Some of these keys share the hot key's partition, where their rows lie behind its backlog.
         List<String> behind = new ArrayList<>();
@@ -64,17 +49,11 @@ final class HotKeyTrial {
         }
         events.commit();
         double duringMs = p99(writeOtherKeys(MEASUREMENT_TIME));
-        // A timeout is ignored here: those rows are later counted as missing.
-        observer.await(ObservedState.FINISHED, hot);
+        // A timeout is ignored here: that row is later counted as missing.
+        observer.await(ObservedState.FINISHED, hot.subList(0, 1));
         boolean overtook = observer.await(ObservedState.DELIVERED, behind)
-                && readNanos(behind).getMax() < readNanos(hot).getMin();
+                && observer.latest(ObservedState.DELIVERED, hot).isEmpty();
         return new OtherKeysLatency(beforeMs, duringMs, overtook);
-    }
-
-    private LongSummaryStatistics readNanos(List<String> ids) {
-        return observer.latest(ObservedState.DELIVERED, ids).stream()
-                .mapToLong(RouterOutputRecord::readNanos)
-                .summaryStatistics();
     }
 
     private String insertForNextKey() throws SQLException {

@@ -30,7 +30,6 @@ final class RouterChecker {
     private final List<RouterOutputRecord> observed;
     private final Topics topics;
     private final RouterProofNames names;
-    private final Set<String> missingIds = new HashSet<>();
 
     RouterChecker(RouterTablesSnapshot tables, List<RouterOutputRecord> observed, Topics topics) {
         this.tables = tables;
@@ -84,7 +83,7 @@ final class RouterChecker {
             }
         }
         replayed.stream().filter(id -> !excluded.contains(id)).forEach(history::addReplay);
-        return findingsOf(history);
+        return history.findings();
     }
 
     /** Checks that each due command was dispatched once. An early dispatch counts as an order violation. */
@@ -107,7 +106,7 @@ final class RouterChecker {
                 early.add("due command, early: %s".formatted(each));
             }
         }
-        return findingsOf(history)
+        return history.findings()
                 .plus(new DeliveryFindings(0, 0, 0, 0, 0, 0, early.size(), ViolationExamples.first(early)));
     }
 
@@ -129,7 +128,7 @@ final class RouterChecker {
         }
         replayed.forEach(history::addReplay);
         history.addEffects(effects, places);
-        return findingsOf(history);
+        return history.findings();
     }
 
     /**
@@ -184,16 +183,6 @@ final class RouterChecker {
             }
         }
         return unexpectedAttempts;
-    }
-
-    /** The rows that any check has found missing so far. */
-    Set<String> missingIds() {
-        return missingIds;
-    }
-
-    private DeliveryFindings findingsOf(DeliveryChecker history) {
-        missingIds.addAll(history.missingIds());
-        return history.findings();
     }
 
     private static ObservedDelivery toDelivery(RouterOutputRecord observed) {

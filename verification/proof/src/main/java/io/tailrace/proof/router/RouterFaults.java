@@ -8,6 +8,7 @@ import io.tailrace.proof.ProofProcess;
 import io.tailrace.proof.Testbed;
 import io.tailrace.proof.child.ChildSettings;
 import io.tailrace.proof.child.RouterChildSettings;
+import io.tailrace.proof.delivery.DeliveryChecker;
 import io.tailrace.proof.router.TopicObserver.ObservedState;
 import java.sql.SQLException;
 import java.time.Clock;
@@ -57,7 +58,6 @@ final class RouterFaults {
     private final RouterProofAdmin admin;
     private final EventInserter events;
     private final TopicObserver observer;
-    private final KillSettings settings;
     private final Clock clock;
     private final Random random;
     private final KillPointDeck<Point> deck;
@@ -84,7 +84,6 @@ final class RouterFaults {
         this.testbed = testbed;
         this.events = events;
         this.observer = observer;
-        this.settings = settings;
         this.clock = clock;
         this.random = new Random(settings.seed());
         this.deck = KillPointDeck.of(EnumSet.allOf(Point.class), random);
@@ -98,7 +97,7 @@ final class RouterFaults {
         rewinder.mark(admin.ownedPartitions(routers.name(victim)));
         Point hit = inject(wanted, victim);
         routers.requireRunning();
-        if (hit != wanted && !settings.isControl()) {
+        if (hit != wanted) {
             deck.putBack(wanted);
         }
         return hit;
@@ -139,24 +138,18 @@ final class RouterFaults {
     /** Pauses the router inside a transaction, then kills it. */
     private Point killInTransaction(int victim) throws SQLException {
         List<String> failing = writeFailing();
-        boolean isOpen = pauseInTransaction(victim);
+        pauseInTransaction(victim);
         killAndRewind(victim);
         deploy(failing);
         routers.start(victim);
-        return isOpen ? Point.OPEN_TRANSACTION : Point.RANDOM;
+        return Point.OPEN_TRANSACTION;
     }
 
-    private boolean pauseInTransaction(int victim) {
-        if (settings.isControl()) {
-            // At-least-once mode uses no transactions.
-            Wait.millis(random.nextInt(MAX_PAUSE_MS));
-            return false;
-        }
+    private void pauseInTransaction(int victim) {
         // A router that restores its stores writes nothing, and the restore takes longer with every kill.
         testbed.requireInTime(
                 Wait.until(testbed.timeout, 10, () -> !routers.isRestoring(victim) && pauseIfOpen(victim)),
                 routers.name(victim) + " was not seen with an open transaction");
-        return true;
     }
 
     private boolean pauseIfOpen(int victim) {
@@ -224,12 +217,11 @@ final class RouterFaults {
         return hasStarted ? Point.RANDOM : Point.STARTING;
     }
 
-    /** A control run does not rewind, because its duplicates must come from the kills. */
     private void killAndRewind(int victim) {
         routers.kill(victim);
         if (killsUntilRewind > 0) {
             killsUntilRewind--;
-        } else if (!settings.isControl() && rewinder.rewind()) {
+        } else if (rewinder.rewind()) {
             killsUntilRewind = KILLS_BETWEEN_REWINDS;
         }
     }
@@ -242,7 +234,8 @@ final class RouterFaults {
         int deployment = routers.routes().deployment() + 1;
         List<String> failing = new ArrayList<>();
         for (int i = 0; i < KEYS; i++) {
-            String key = "later/" + i;
+            // A row whose route comes too late stops its key, which must not hold up the next deployment's rows.
+            String key = DeliveryChecker.STOPPING_KEYS + "later/" + deployment + "/" + i;
             failing.add(events.insert(RouterProofNames.routedFrom(deployment), key));
             events.insert(RouterProofNames.SHOP, key);
             events.insert(RouterProofNames.SHOP, key);

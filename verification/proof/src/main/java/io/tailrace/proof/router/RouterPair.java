@@ -1,7 +1,6 @@
 package io.tailrace.proof.router;
 
 import io.tailrace.contract.Health;
-import io.tailrace.contract.config.RouterConfig.Guarantee;
 import io.tailrace.contract.config.RoutesConfig;
 import io.tailrace.proof.ProofProcess;
 import io.tailrace.proof.Testbed;
@@ -25,14 +24,12 @@ final class RouterPair {
     private static final String[] RUNNING = {Health.State.READY.name(), Health.State.WAITING.name()};
 
     private final Testbed testbed;
-    private final Guarantee guarantee;
     private final Map<Integer, ProofProcess> routers = new TreeMap<>();
     private RouteVersion routes = new RouteVersion(0, false, RouterChildSettings.RETRY_DELAY);
 
     /** Starts both routers and waits until they run. */
-    RouterPair(Testbed testbed, Guarantee guarantee) {
+    RouterPair(Testbed testbed) {
         this.testbed = testbed;
-        this.guarantee = guarantee;
         start(0, testbed.startArchiving(name(0), RouterMain.class, HEAP, arguments(0)));
         requireRunning();
         stop(0);
@@ -59,7 +56,7 @@ final class RouterPair {
 
     /** The routes as the routers have them now. */
     RoutesConfig routesConfig() {
-        return new RouterChildSettings(testbed.childSettings(), "any", testbed.directory, guarantee)
+        return new RouterChildSettings(testbed.childSettings(), "any", testbed.directory)
                 .config(routes)
                 .router()
                 .routes();
@@ -113,8 +110,7 @@ final class RouterPair {
     }
 
     private List<String> arguments(int index) {
-        return new RouterChildSettings(
-                        testbed.childSettings(), name(index), testbed.directory.resolve(name(index)), guarantee)
+        return new RouterChildSettings(testbed.childSettings(), name(index), testbed.directory.resolve(name(index)))
                 .arguments();
     }
 }

@@ -6,8 +6,6 @@ import io.tailrace.contract.name.Topics;
 import io.tailrace.embedded.harness.Wait;
 import io.tailrace.executor.CommandExecutor;
 import io.tailrace.executor.handler.Handlers;
-import io.tailrace.operations.verify.Verdict;
-import io.tailrace.operations.verify.VerifyReport;
 import io.tailrace.proof.KillSettings;
 import io.tailrace.proof.ProofAbortedException;
 import io.tailrace.proof.ProofProcess;
@@ -28,17 +26,16 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Clock;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /**
  * Crash test of the router: injects kills and outages under load, blocks a hot key, replays all dead letters, then
- * checks every record. The control run uses at-least-once mode, to show that the kills can cause duplicates.
+ * checks every record. The control run also counts the records of aborted transactions, as a consumer without {@code
+ * read_committed} does, to show that the checks find duplicates.
  */
 public final class RouterProof {
 
@@ -78,34 +75,23 @@ public final class RouterProof {
         testbed.startEngine();
         admin = new RouterProofAdmin(testbed);
         admin.createTopics();
-        routers = new RouterPair(testbed, settings.guarantee());
+        routers = new RouterPair(testbed);
     }
 
     /** @throws ProofAbortedException if a wait times out or the run is cancelled */
     public static ProofResult run(
             KillSettings settings, Path directory, Consumer<String> progress, BooleanSupplier cancelled)
             throws IOException, SQLException {
-        return run(settings, directory, progress, cancelled, (testbed, ids) -> {});
-    }
-
-    /** @param losses gets the ids of the rows that the checks or {@code verify} found missing, while the servers still run */
-    static ProofResult run(
-            KillSettings settings,
-            Path directory,
-            Consumer<String> progress,
-            BooleanSupplier cancelled,
-            BiConsumer<Testbed, Set<String>> losses)
-            throws IOException, SQLException {
         try (Testbed testbed = new Testbed(directory, progress, cancelled);
                 Connection connection = testbed.sql.connect()) {
             connection.setAutoCommit(false);
             return new RouterProof(
                             settings, testbed, new EventInserter(connection, new RowInserter(RowInserter.PROOF_WRITER)))
-                    .run(losses);
+                    .run();
         }
     }
 
-    private ProofResult run(BiConsumer<Testbed, Set<String>> losses) throws SQLException {
+    private ProofResult run() throws SQLException {
         RouterFaults faults = new RouterFaults(testbed, routers, admin, events, observer, settings, clock);
         Handlers handlers = Handlers.of(new ScriptedHandler.Plain());
         try (CommandExecutor executor =
@@ -118,7 +104,7 @@ public final class RouterProof {
             killUnderLoad(faults);
             admin.recreateDestination();
             try (TopicObserver.Reader recreatedReader = observer.read(DELETED_TOPICS)) {
-                awaitOutcomes();
+                awaitOutcomes(false);
                 testbed.log("Kills finished and destination recreated; testing a blocked hot key");
                 OtherKeysLatency latency = new HotKeyTrial(events, observer, testbed).measure();
                 routers.deploy(routers.routes().asRepaired());
@@ -126,35 +112,24 @@ public final class RouterProof {
                 replayAndWait(Topics.EVENTS);
                 testbed.sql.execute(ScriptedHandler.REPAIR_SQL);
                 replayAndWait(Topics.COMMANDS);
-                awaitOutcomes();
+                awaitOutcomes(true);
                 Wait.millis(QUIET_MS);
                 recreatedReader.finish();
                 reader.finish();
+                if (settings.isControl()) {
+                    observer.rereadUncommitted(RouterChildSettings.topic(RouterChildSettings.SHOP));
+                }
                 testbed.log("Checking the results");
                 RouterChecker checker = new RouterChecker(
                         RouterTablesSnapshot.read(testbed.sql), observer.all(), testbed.config.topicNames());
                 ProofResult result =
                         checkResults(checker, faults.excused(), latency).toResult(settings.seed(), kills);
-                if (!settings.isControl()) {
-                    result.expectNonZero(
-                            "rewinds", faults.rewinds(), "Kafka forgot no commit, so rewound offsets are untested.");
-                }
-                VerifyReport report = testbed.verify(routers.routesConfig());
-                result.addVerification(report, deleted);
-                losses.accept(testbed, missingIds(checker, report, deleted));
+                result.expectNonZero(
+                        "rewinds", faults.rewinds(), "Kafka forgot no commit, so rewound offsets are untested.");
+                result.addVerification(testbed.verify(routers.routesConfig()), deleted);
                 return result;
             }
         }
-    }
-
-    private static Set<String> missingIds(RouterChecker checker, VerifyReport report, Set<String> deleted) {
-        Set<String> ids = new HashSet<>(checker.missingIds());
-        report.findings().stream()
-                .filter(finding -> finding.verdict() == Verdict.MISSING)
-                .map(finding -> finding.id().toString())
-                .filter(id -> !deleted.contains(id))
-                .forEach(ids::add);
-        return ids;
     }
 
     /** Delivers to a destination, reads it, deletes it, and waits until both routers have noticed. Returns its events. */
@@ -203,9 +178,7 @@ public final class RouterProof {
 
     private boolean hasMissedAFault(RouterFaults faults) {
         Map<String, Long> hits = kills.byKey();
-        return !settings.isControl()
-                && settings.kills() >= hits.size()
-                && (hits.containsValue(0L) || faults.rewinds() == 0);
+        return settings.kills() >= hits.size() && (hits.containsValue(0L) || faults.rewinds() == 0);
     }
 
     /** The last replay, after the causes are fixed. It refuses the rows with an invalid name. */
@@ -219,8 +192,8 @@ public final class RouterProof {
     }
 
     /** Waits until every due row is delivered or a dead letter. Rows that time out are later counted as missing. */
-    private void awaitOutcomes() throws SQLException {
-        List<String> ids = RouterTablesSnapshot.read(testbed.sql).dueIds();
+    private void awaitOutcomes(boolean withStoppingKeys) throws SQLException {
+        List<String> ids = RouterTablesSnapshot.read(testbed.sql).dueIds(withStoppingKeys);
         if (!observer.await(ObservedState.FINISHED, ids)
                 || !Wait.until(testbed.timeout, 100, () -> testbed.pendingCommands() == 0)) {
             int missing =

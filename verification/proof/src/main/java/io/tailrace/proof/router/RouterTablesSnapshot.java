@@ -2,11 +2,12 @@ package io.tailrace.proof.router;
 
 import io.tailrace.embedded.harness.SqlRunner;
 import io.tailrace.proof.delivery.CommittedRow;
+import io.tailrace.proof.delivery.DeliveryChecker;
 import io.tailrace.proof.load.RowId;
 import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The contents of the outbox and the command table at the end of the router's crash test. */
@@ -55,9 +56,12 @@ record RouterTablesSnapshot(List<Event> events, List<Command> commands) {
     }
 
     /** Returns the ids of the rows that must be delivered or become dead letters. */
-    List<String> dueIds() {
-        List<String> ids = new ArrayList<>(events.stream().map(Event::id).toList());
-        commands.stream().filter(Command::due).map(Command::id).forEach(ids::add);
-        return ids;
+    List<String> dueIds(boolean withStoppingKeys) {
+        return Stream.concat(
+                        events.stream().map(Event::row),
+                        commands.stream().filter(Command::due).map(Command::row))
+                .filter(row -> withStoppingKeys || !String.valueOf(row.key()).startsWith(DeliveryChecker.STOPPING_KEYS))
+                .map(CommittedRow::id)
+                .toList();
     }
 }

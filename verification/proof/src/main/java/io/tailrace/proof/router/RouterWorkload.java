@@ -2,6 +2,7 @@ package io.tailrace.proof.router;
 
 import io.tailrace.embedded.harness.Wait;
 import io.tailrace.proof.child.HandlerScript;
+import io.tailrace.proof.delivery.DeliveryChecker;
 import io.tailrace.proof.load.RowInserter;
 import io.tailrace.proof.load.WriterPool;
 import java.sql.Connection;
@@ -67,8 +68,10 @@ record RouterWorkload(int number, Random random, RowInserter inserts, WriterPool
 
     private void insertRow(Connection connection, String key) throws SQLException {
         int choice = random.nextInt(200);
-        if (choice < 138) {
+        if (choice < 130) {
             inserts.insertEvent(connection, RouterProofNames.SHOP, key, false);
+        } else if (choice < 138) {
+            inserts.insertEvent(connection, RouterProofNames.SHOP, DeliveryChecker.STOPPING_KEYS + key, false);
         } else if (choice < 150) {
             inserts.insertEvent(connection, RouterProofNames.SHOP, null, false);
         } else if (choice < 164) {
@@ -80,23 +83,30 @@ record RouterWorkload(int number, Random random, RowInserter inserts, WriterPool
         } else if (choice < 198) {
             insertCommand(connection, key);
         } else if (choice < 199) {
-            inserts.insertEvent(connection, RouterProofNames.UNROUTED, key, false);
+            inserts.insertEvent(connection, RouterProofNames.UNROUTED, DeliveryChecker.STOPPING_KEYS + key, false);
         } else {
-            inserts.insertEvent(connection, RouterProofNames.INVALID, key, false);
+            // Its key stays stopped, so no other row has it.
+            inserts.insertEvent(connection, RouterProofNames.INVALID, "invalid/" + random.nextLong(), false);
         }
     }
 
     /** Commands with a key are due immediately, so that they become due in commit order. */
     private void insertCommand(Connection connection, String key) throws SQLException {
         int choice = random.nextInt(20);
-        if (choice < 10) {
+        if (choice < 1) {
+            inserts.insertCommand(connection, DeliveryChecker.STOPPING_KEYS + key, 0, HandlerScript.WELL);
+        } else if (choice < 10) {
             inserts.insertCommand(connection, key, 0, HandlerScript.WELL);
         } else if (choice < 12) {
             inserts.insertCommand(connection, key, 0, HandlerScript.failing(1 + random.nextInt(2)));
         } else if (choice < 19) {
             inserts.insertCommand(connection, null, 1 + random.nextInt(MAX_DELAY_MS), HandlerScript.WELL);
         } else if (random.nextBoolean()) {
-            inserts.insertCommand(connection, key, 0, new HandlerScript(0, 0, 0, HandlerScript.FinalOutcome.REJECTED));
+            inserts.insertCommand(
+                    connection,
+                    DeliveryChecker.STOPPING_KEYS + key,
+                    0,
+                    new HandlerScript(0, 0, 0, HandlerScript.FinalOutcome.REJECTED));
         } else {
             inserts.insertCommand(connection, null, RowInserter.FAR_AHEAD_MS, HandlerScript.WELL);
         }

@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
+import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 
 /** Reads the router's output topics in the background and keeps all records in reading order. Thread-safe. */
@@ -69,6 +70,15 @@ final class TopicObserver {
         public void close() {
             thread.close();
             scan.close();
+        }
+    }
+
+    /** Replaces a topic's records by all that were written, including those of aborted transactions. */
+    synchronized void rereadUncommitted(String topic) {
+        all.removeIf(record -> record.topic().equals(topic));
+        Map<String, String> settings = Map.of(ConsumerConfig.ISOLATION_LEVEL_CONFIG, "read_uncommitted");
+        try (TopicScan scan = new TopicScan(testbed.broker.bootstrapServers(), List.of(topic), settings)) {
+            testbed.readToEnd(scan, this::add);
         }
     }
 

@@ -19,7 +19,7 @@ record SwarmDeleter(Connection connection, SwarmLedger ledger, Random random) {
     private static final int BACKLOG_ROWS = 96;
     private static final int BACKLOG_KEYS = 8;
 
-    /** Quick and slow rows alternate, so that the DELETE meets commits that still wait for their shared flush. */
+    /** Quick and slow rows alternate, so that the DELETE meets completed, running and queued commands. */
     private static final int SLOW_MS = 100;
 
     /** A backlog that has not begun by then is deleted as it is. */

@@ -2,8 +2,8 @@ package io.tailrace.proof.commands;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.contract.config.RouterConfig.Guarantee;
 import io.tailrace.proof.KillSettings;
+import io.tailrace.proof.KillSettings.Guarantee;
 import io.tailrace.proof.ProofResult;
 import java.nio.file.Path;
 import java.time.Duration;

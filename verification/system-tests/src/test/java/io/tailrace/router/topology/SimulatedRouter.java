@@ -89,9 +89,8 @@ public final class SimulatedRouter implements AutoCloseable {
      *
      * @param laneRows maximum number of rows in a lane
      * @param maxMessageBytes {@code topics.max-message-bytes}
-     * @param atLeastOnce {@code router.guarantee}
      */
-    public record RouterOptions(int laneRows, int maxMessageBytes, boolean atLeastOnce) {}
+    public record RouterOptions(int laneRows, int maxMessageBytes) {}
 
     /** A record that the router has read or written. */
     public record TopicRecord(
@@ -293,17 +292,6 @@ public final class SimulatedRouter implements AutoCloseable {
         }
     }
 
-    /** Processes a record without a transaction and crashes. Only the writes to the given store survive. */
-    public void processAndCrash(TopicRecord record, long offset, String store) {
-        try {
-            pipe(record, offset);
-            stores.commitOnly(store);
-        } finally {
-            stores.abort();
-            closeQuietly();
-        }
-    }
-
     /** Returns the entry counts of the stores for waiting rows, or an empty string if all are empty. */
     public String describeWaitingRows() {
         return Stream.of(RouterTopology.LANE_STORE, RouterTopology.WAITING_STORE, RouterTopology.DUE_STORE)
@@ -433,9 +421,6 @@ public final class SimulatedRouter implements AutoCloseable {
                 new RouterConfig(
                         new RoutesConfig(RoutesConfig.Default.CONTEXT, List.of()),
                         RETRY,
-                        options.atLeastOnce()
-                                ? RouterConfig.Guarantee.AT_LEAST_ONCE
-                                : RouterConfig.Guarantee.EXACTLY_ONCE,
                         Duration.ofMillis(20),
                         1,
                         directory,

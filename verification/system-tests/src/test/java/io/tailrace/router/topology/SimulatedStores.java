@@ -59,12 +59,6 @@ final class SimulatedStores implements Function<String, KeyValueBytesStoreSuppli
         largestWrite = 0;
     }
 
-    /** Without a transaction a crash may keep the writes to one changelog and lose those to another. */
-    void commitOnly(String store) {
-        uncommitted.removeIf(write -> !write.store().equals(store));
-        commit();
-    }
-
     private void persist(Write write) {
         NavigableMap<Bytes, byte[]> store = disk.computeIfAbsent(write.store(), name -> new TreeMap<>());
         write.value().ifPresentOrElse(value -> store.put(write.key(), value), () -> store.remove(write.key()));

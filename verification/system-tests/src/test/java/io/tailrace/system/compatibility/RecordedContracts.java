@@ -80,8 +80,9 @@ final class RecordedContracts {
     }
 
     void assertNewEventsAreChecked() throws SQLException {
-        insertInEachFormat("true");
+        // The recorded dead letters did not stop their keys, and still do not. The new ones do, so they come last.
         insertInEachFormat("2");
+        insertInEachFormat("true");
         awaitDelivered("json", "1", "1.5", "2");
         awaitDelivered("avro", "1", "2");
         awaitDelivered("proto", "1", "2");

@@ -3,8 +3,11 @@ package io.tailrace.system.compatibility;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.tailrace.broker.client.KafkaHeaders;
 import io.tailrace.broker.topic.PartitionHistory;
 import io.tailrace.broker.topic.PartitionHistory.StoredCount;
+import io.tailrace.contract.header.Mark;
+import io.tailrace.contract.name.Topics;
 import io.tailrace.embedded.harness.SqlRunner;
 import io.tailrace.system.fixture.BillingHandler;
 import io.tailrace.system.fixture.ChildPart;
@@ -103,6 +106,26 @@ class RollingUpgradeTest {
 
             assertThat(app.queryString(FUNCTIONS_DIGEST)).isEqualTo(upgraded);
             pipeline.run("db check");
+        }
+    }
+
+    @Test
+    void routerOfTheReleasePassesOverMarks(Stack stack) throws Exception {
+        TestApplication app = TestApplication.create(stack);
+        try (TestPipeline pipeline = TestPipeline.migrated(stack, each -> each)) {
+            pipeline.startChild(PipelineStage.ROUTER, releaseClassPath()).awaitReady();
+            pipeline.start(PipelineStage.EXECUTOR, PipelineStage.ENGINE);
+            try (Connection connection = stack.connect()) {
+                TestApplication.scheduleCommand(connection, "k", "{\"n\":1}", 2_000);
+            }
+            await().atMost(START_TIMEOUT).until(() -> app.effectsOf("k").size() == 1);
+            app.insertCommand("k", "{\"n\":2}");
+            await().atMost(START_TIMEOUT).until(() -> app.effectsOf("k").size() == 2);
+
+            assertThat(stack.reader().read(pipeline.topics().rawCommands()))
+                    .anyMatch(record -> Mark.is(KafkaHeaders.fromKafka(record.headers())));
+            assertThat(stack.reader().read(pipeline.topics().deadLetters(Topics.COMMANDS)))
+                    .isEmpty();
         }
     }
 

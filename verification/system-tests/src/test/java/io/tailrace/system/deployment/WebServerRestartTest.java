@@ -83,6 +83,8 @@ class WebServerRestartTest {
         });
         return settings.without("executor.workers")
                 .with("topics.partitions", "1")
+                // The job behind one that has timed out shows when its key is free again.
+                .with("executor.on-dead-letter", "continue")
                 .section("executor", Map.of("webhooks", webhooks))
                 .section("limits", limits);
     }

@@ -230,6 +230,8 @@ class RenameTest {
     void aNewNameAloneIsNotSilent() throws Exception {
         stack.execute("SELECT tailrace.emit('sales.placed', 'k', '{\"rejectUnless\": \"never\"}')");
         awaitInbox("announced_at IS NOT NULL", 1);
+        // The router stops the key in the transaction that writes the dead letter.
+        stack.reader().awaitCount(1, Duration.ofMinutes(1), pipeline.topics().deadLetters("billing"));
         pipeline.stop(PipelineStage.EXECUTOR);
         assertThat(status(0)).contains("Subscription billing is not running", "rename billing", "forget billing");
         configure("invoicing");

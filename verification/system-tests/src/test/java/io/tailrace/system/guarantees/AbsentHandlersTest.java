@@ -140,10 +140,11 @@ class AbsentHandlersTest {
         assertThat(app.queryLong(week)).isEqualTo(2);
 
         pipeline.stack().execute("UPDATE tailrace.pause SET probe_at = now()");
-        awaitEffects(2);
         for (String table : List.of(TestApplication.COMMANDS, INBOX)) {
-            await().atMost(TIMEOUT).until(() -> count(table, "reason = 'handler-missing'") == 1);
+            await().atMost(TIMEOUT).until(() -> count(table, "reason = 'handler-missing' AND halts") == 1);
         }
+        pipeline.stack().execute("SELECT tailrace.skip_command(id) FROM tailrace.internal_command WHERE halts");
+        awaitEffects(2);
     }
 
     @Test
@@ -157,6 +158,9 @@ class AbsentHandlersTest {
         assertThat(count("tailrace.pause", "name = 'shop.order.v2'")).isOne();
 
         pipeline.stack().execute("UPDATE tailrace.pause SET probe_at = now()");
+        pipeline.stack().reader().awaitCount(1, TIMEOUT, pipeline.topics().deadLetters(BillingHandler.BILLING));
+        assertThat(app.effectsOf("e")).isEmpty();
+        pipeline.run("dlq skip --channel " + BillingHandler.BILLING + " --key e");
         await().atMost(TIMEOUT).until(() -> count("app.effect", "key = 'e'") > 0);
         assertThat(app.effectsOf("e")).containsExactly(2);
         assertThat(count(INBOX, "reason = 'handler-missing'")).isOne();

@@ -56,7 +56,11 @@ class CommandContentionTest {
     static void start(Stack given) throws SQLException {
         stack = given;
         app = TestApplication.create(stack);
-        pipeline = TestPipeline.migrated(stack, settings -> settings.with("executor.on-missing-handler", "wait"));
+        pipeline = TestPipeline.migrated(
+                stack,
+                settings -> settings.with("executor.on-missing-handler", "wait")
+                        // So that one key can have many dead letters.
+                        .with("executor.on-dead-letter", "continue"));
         pipeline.start(PipelineStage.ROUTER, PipelineStage.ENGINE);
         Clock clock = Clock.systemUTC();
         executors = List.of(

@@ -45,7 +45,12 @@ class PerKeyOrderTest {
     @BeforeAll
     static void start(Stack stack) throws SQLException {
         app = TestApplication.create(stack);
-        pipeline = TestPipeline.running(stack, settings -> settings.route("sales.*"));
+        // A replay can meet a key that is blocked anew only if later rows have overtaken the dead letter.
+        pipeline = TestPipeline.running(
+                stack,
+                settings -> settings.route("sales.*")
+                        .with("router.routes.on-dead-letter", "continue")
+                        .with("executor.on-dead-letter", "continue"));
         routed = TopicCollector.of(stack, pipeline.destination("sales"), pipeline.destination("lost"));
         deadEvents = TopicCollector.of(stack, pipeline.topics().deadLetters("events"));
     }

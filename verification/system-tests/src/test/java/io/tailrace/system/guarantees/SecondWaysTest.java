@@ -61,7 +61,10 @@ class SecondWaysTest {
                 stack,
                 settings -> settings.route("shop.*")
                         .with("topics.partitions", "1")
-                        .subscription(BILLING, "shop.*", "void.*"));
+                        .subscription(BILLING, "shop.*", "void.*")
+                        // Later rows overtake the refused ones, which no second way may then deliver.
+                        .with("router.routes.on-dead-letter", "continue")
+                        .with("subscriptions.billing.on-dead-letter", "continue"));
         pipeline.start(PipelineStage.ROUTER, PipelineStage.ENGINE);
         executor = pipeline.newExecutor(HANDLERS);
         executor.start();

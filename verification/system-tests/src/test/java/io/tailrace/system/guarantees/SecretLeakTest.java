@@ -110,9 +110,10 @@ class SecretLeakTest {
         UUID expired = insertEvent("void.old");
         UUID run = app.insertCommand("k", "{\"n\":1,\"card\":\"" + ESCAPED_SECRET + "\"}");
         UUID rejected = app.insertCommand("r", "{\"n\":1,\"rejectUnless\":\"" + ESCAPED_SECRET + "\"}");
-        UUID purged = app.insertCommand("p", "{\"n\":1,\"rejectUnless\":\"" + ESCAPED_SECRET + "\"}");
+        // A dead letter that stops a key never expires, so these have no key, like the events.
+        UUID purged = app.insertCommand(null, "{\"n\":1,\"rejectUnless\":\"" + ESCAPED_SECRET + "\"}");
         UUID cancelled = scheduleAndCancelCommand();
-        UUID failing = app.insertCommand("f", "{\"n\":1,\"unless\":\"" + ESCAPED_SECRET + "\"}");
+        UUID failing = app.insertCommand(null, "{\"n\":1,\"unless\":\"" + ESCAPED_SECRET + "\"}");
 
         assertDelivered(delivered);
         for (UUID letter : List.of(dead, discarded, expired)) {
@@ -215,7 +216,7 @@ class SecretLeakTest {
     private UUID insertEvent(String name) throws SQLException {
         return app.inTransaction(connection -> {
             try (PreparedStatement insert = connection.prepareStatement(
-                    "INSERT INTO tailrace.outbox (event_name, ordering_key, payload, headers) VALUES (?, 'k', ?::json, ?::json)"
+                    "INSERT INTO tailrace.outbox (event_name, ordering_key, payload, headers) VALUES (?, NULL, ?::json, ?::json)"
                             + " RETURNING id")) {
                 insert.setString(1, name);
                 insert.setString(2, payload("\"" + ESCAPED_SECRET + "\""));

@@ -105,7 +105,7 @@ class SubscriptionPipelineTest {
     }
 
     @Test
-    void deadLetterUnblocksKeyAndIsReplayedOnce() throws SQLException {
+    void deadLetterStopsKeyAndIsReplayedOnce() throws SQLException {
         UUID dead = app.inTransaction(
                 connection -> publish(connection, "shop.order", "d", "{\"n\":1,\"unless\":\"mended\"}"));
         UUID next = app.inTransaction(connection -> publish(connection, "shop.order", "d", "{\"n\":2}"));
@@ -117,7 +117,7 @@ class SubscriptionPipelineTest {
         assertThat(letter.headers().text("tailrace-origin-topic"))
                 .contains(pipeline.topics().rawEvents());
         assertThat(column(dead, "status")).isEqualTo("DEAD");
-        awaitUntil("the next event is handled", () -> countCompleted(List.of(next)) == 1);
+        awaitUntil("the next event waits", () -> !column(next, "place").equals("null"));
 
         // A replay before the repair gets new attempts, keeps its place and becomes a replayable dead letter again.
         String place = column(dead, "place");
@@ -148,8 +148,8 @@ class SubscriptionPipelineTest {
         assertThat(pipeline.deadLetters().replay(BILLING, selected, request).rows())
                 .isEmpty();
 
-        awaitUntil("the event is handled", () -> countCompleted(List.of(dead)) == 1);
-        assertThat(app.effectsOf("d")).containsExactly(2, 1);
+        awaitUntil("both events are handled", () -> countCompleted(List.of(dead, next)) == 2);
+        assertThat(app.effectsOf("d")).containsExactly(1, 2);
         assertThat(column(dead, "attempts")).as("attempts are reset").isEqualTo("0");
         assertThat(pipeline.deadLetters().list(BILLING, selected)).isEmpty();
     }

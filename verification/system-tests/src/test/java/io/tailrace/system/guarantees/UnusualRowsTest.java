@@ -157,7 +157,6 @@ class UnusualRowsTest {
         DeadLetter letter = awaitDeadLetter(Topics.EVENTS, event);
         assertThat(letter.reason()).isEqualTo("too-large");
         assertThat(letter.payload()).isEqualTo(PayloadForm.OMITTED);
-        awaitDelivery(pipeline.destination("big"), after);
         assertThat(awaitDeadLetter(Topics.COMMANDS, command).reason()).isEqualTo("too-large");
 
         // A command needs no higher limit, because the executor reads the payload from the table.
@@ -211,6 +210,7 @@ class UnusualRowsTest {
             assertThat(TopicReader.header(record, "content-type")).isEqualTo("application/json");
         });
         assertThat(pipeline.deadLetters().find(Topics.EVENTS, event.toString())).isEmpty();
+        awaitDelivery(pipeline.destination("big"), after);
         assertThat(app.effectsOf("k")).containsExactly(7);
     }
 

@@ -42,16 +42,17 @@ class SampleOutputsTest {
             executor.start();
             pipeline.start(PipelineStage.ROUTER, PipelineStage.ENGINE);
 
-            rejectTwoCharges(pipeline, 0);
+            rejectTwoCharges(pipeline);
             Samples.of("docs/run/dead-letters.md")
                     .compareWhenSettled("dlq list", pipeline.asShop(0))
                     .compare("dlq replay", pipeline.asShop(0))
                     .assertNoneLeft();
             awaitCommands(pipeline, "COMPLETED", 3);
 
-            rejectTwoCharges(pipeline, 3);
+            rejectTwoCharges(pipeline);
             Samples.of("README.md")
                     .skip("demo")
+                    .compareWhenSettled("dlq list", pipeline.asShop(0))
                     .compare("dlq replay", pipeline.asShop(0))
                     .assertNoneLeft();
 
@@ -126,8 +127,8 @@ class SampleOutputsTest {
         return pipeline.newExecutor(Handlers.builder().addMethods(shop).build());
     }
 
-    /** Leaves two dead letters. A newer command has overtaken the first, and the bank works again. */
-    private void rejectTwoCharges(TestPipeline pipeline, int completedBefore) throws SQLException {
+    /** Leaves two dead letters. A newer command waits behind the first, and the bank works again. */
+    private void rejectTwoCharges(TestPipeline pipeline) throws SQLException {
         shop.letBankRefuse(true);
         charge(pipeline, "order-4711");
         awaitCommands(pipeline, "DEAD", 1);
@@ -135,7 +136,6 @@ class SampleOutputsTest {
         awaitCommands(pipeline, "DEAD", 2);
         shop.letBankRefuse(false);
         charge(pipeline, "order-4711");
-        awaitCommands(pipeline, "COMPLETED", completedBefore + 1);
         await().atMost(TIMEOUT).until(() -> pipeline.asShop(0).apply("dlq list").contains("2 dead letters"));
     }
 

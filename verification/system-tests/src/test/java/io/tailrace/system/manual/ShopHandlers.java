@@ -53,7 +53,7 @@ final class ShopHandlers {
         }
     }
 
-    @OnCommand(name = "ledger.post", retry = @Retry(onDeadLetter = "halt-key"))
+    @OnCommand(name = "ledger.post")
     Result post() {
         return Result.rejected("the period is closed");
     }

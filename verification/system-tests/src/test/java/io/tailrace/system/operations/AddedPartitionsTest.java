@@ -52,9 +52,11 @@ class AddedPartitionsTest {
             }
             submit(app, "{\"n\":3,\"fail\":1}");
             submit(app, "{\"n\":4}");
-            await().atMost(TIMEOUT).until(() -> app.effects().size() >= 3 * KEYS);
+            app.switchOn("mended");
+            pipeline.run("dlq replay --channel commands --all");
+            await().atMost(TIMEOUT).until(() -> app.effects().size() >= 4 * KEYS);
             for (int key = 0; key < KEYS; key++) {
-                assertThat(app.effectsOf("k" + key)).containsExactly(2, 3, 4);
+                assertThat(app.effectsOf("k" + key)).containsExactly(1, 2, 3, 4);
                 app.insertEvent("unrouted.event", "k" + key, 1);
             }
             stack.reader().awaitCount(KEYS, TIMEOUT, pipeline.topics().deadLetters(Topics.EVENTS));

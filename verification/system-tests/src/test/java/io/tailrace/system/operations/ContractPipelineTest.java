@@ -169,7 +169,7 @@ class ContractPipelineTest {
     }
 
     @Test
-    void encodedEventThatTheRawTopicLacksReachesItsHandlerByAReplay(Stack stack, @TempDir Path contracts)
+    void encodedEventThatTheRawTopicLacksReachesItsHandlerFromTheOutbox(Stack stack, @TempDir Path contracts)
             throws Exception {
         RegistryServer registry = RegistryServer.shared();
         writeJsonSchema(contracts, 10);
@@ -185,17 +185,10 @@ class ContractPipelineTest {
                                         "topics", List.of(stack.namespace() + ".events.*"))))) {
             publish(shop);
             shop.parts.start(PipelineStage.ROUTER, PipelineStage.ENGINE);
-            UUID id = shop.app.insertEvent(SOLD, "k", 7);
+            shop.app.insertEvent(SOLD, "k", 7);
             shop.awaitRecords(shop.sales, 1);
             shop.deleteRecords(shop.parts.topics().rawEvents());
             shop.startExecutor();
-            awaitCostly()
-                    .atMost(TIMEOUT)
-                    .untilAsserted(() -> assertThat(shop.parts.deadLetters().list(BILLING, DeadLetterFilter.ALL))
-                            .extracting(DeadLetter::reason)
-                            .containsExactly("row-gone"));
-
-            shop.parts.run("dlq replay --channel billing " + id);
 
             await().atMost(TIMEOUT).until(() -> !shop.app.effects().isEmpty());
             assertThat(shop.app.effectsOf("k")).containsExactly(7);

@@ -70,6 +70,8 @@ class DeadLetterPipelineTest {
         pipeline = TestPipeline.running(
                 stack,
                 settings -> settings.route("shop.*")
+                        // So that one key can have many dead letters.
+                        .with("router.routes.on-dead-letter", "continue")
                         .with("topics.max-message-bytes", "64KiB")
                         .with("router.retry.base", "50ms")
                         .with("router.retry.cap", "50ms")

@@ -62,14 +62,11 @@ class StoppedKeysPipelineTest {
         app = TestApplication.create(stack);
         pipeline = TestPipeline.migrated(
                 stack,
-                settings -> settings.with("executor.on-dead-letter", "halt-key")
-                        .with("executor.on-missing-handler", "dead")
+                settings -> settings.with("executor.on-missing-handler", "dead")
                         .with("executor.retry-by-name.note.on-dead-letter", "continue")
                         .route("shop.*")
-                        .with("router.routes.on-dead-letter", "halt-key")
                         .subscription(BillingHandler.BILLING, "shop.order")
-                        .with("subscriptions.billing.retry.max-attempts", "1")
-                        .with("subscriptions.billing.on-dead-letter", "halt-key"));
+                        .with("subscriptions.billing.retry.max-attempts", "1"));
         pipeline.start(PipelineStage.ROUTER, PipelineStage.ENGINE);
         Handlers handlers = Handlers.builder()
                 .add(new EffectHandler())

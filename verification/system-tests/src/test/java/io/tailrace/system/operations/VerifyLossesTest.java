@@ -356,8 +356,11 @@ class VerifyLossesTest {
     @Test
     @Tag("long")
     void advisedReplayRunsPendingEventThatOnlyItsDeadLetterHas(Stack stack) throws SQLException {
-        try (VerifiedPipeline pipeline =
-                new VerifiedPipeline(stack, settings -> settings.subscription(BILLING, "sales.*"))) {
+        // An index has the dead rows that stop their key.
+        try (VerifiedPipeline pipeline = new VerifiedPipeline(
+                stack,
+                settings -> settings.subscription(BILLING, "sales.*")
+                        .with("subscriptions." + BILLING + ".on-dead-letter", "continue"))) {
             pipeline.parts.start(PipelineStage.ROUTER, PipelineStage.ENGINE);
             pipeline.startExecutor();
             stack.execute(EMIT.formatted(SOLD, "rejectUnless"));

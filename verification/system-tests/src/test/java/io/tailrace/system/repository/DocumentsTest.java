@@ -189,7 +189,6 @@ class DocumentsTest {
         Set<Path> allowed = new HashSet<>(RepositoryFiles.find("docs/upgrades", ".*\\.md"));
         allowed.add(RepositoryFiles.path("docs/run/upgrade.md"));
         allowed.add(RepositoryFiles.path("CHANGELOG.md"));
-        allowed.add(RepositoryFiles.path("docs/reference/released/README.md"));
         // It repeats the help, in which the options for upgraded installations name releases.
         allowed.add(RepositoryFiles.path("docs/reference/cli.md"));
         Pattern olderVersion = olderVersion();

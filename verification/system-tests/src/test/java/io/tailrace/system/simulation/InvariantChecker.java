@@ -20,8 +20,6 @@ import org.jspecify.annotations.Nullable;
 /** Records deliveries and dead letters during a simulation and throws {@link GuaranteeViolation} when a guarantee is broken. */
 final class InvariantChecker {
 
-    private final boolean allowsDuplicates;
-
     /** Delivered or completed rows, in the order in which they finished. */
     private final List<ModelRow> done = new ArrayList<>();
 
@@ -31,10 +29,6 @@ final class InvariantChecker {
 
     private boolean hasFailedOver;
 
-    InvariantChecker(boolean allowsDuplicates) {
-        this.allowsDuplicates = allowsDuplicates;
-    }
-
     void done(ModelRow row) {
         if (row.mustNotRun) {
             throw new GuaranteeViolation(Guarantee.DONE_ONCE, row + " was processed after its erasure or cancellation");
@@ -43,12 +37,6 @@ final class InvariantChecker {
         done.add(row);
         if (row.effects > 1) {
             throw new GuaranteeViolation(Guarantee.DONE_ONCE, row + " was processed twice");
-        }
-    }
-
-    void recordDelivery(ModelRow event) {
-        if (event.effects == 0 || !allowsDuplicates) {
-            done(event);
         }
     }
 
@@ -111,8 +99,7 @@ final class InvariantChecker {
                         row -> row.isEvent() ? "events of " + row.key + " in " + row.topic : "commands of " + row.key));
         byKey.forEach((key, rows) -> {
             for (int i = 1; i < rows.size(); i++) {
-                if (places.getOrDefault(rows.get(i - 1), 0) > places.getOrDefault(rows.get(i), 0)
-                        && !allowsDuplicates) {
+                if (places.getOrDefault(rows.get(i - 1), 0) > places.getOrDefault(rows.get(i), 0)) {
                     throw new GuaranteeViolation(Guarantee.IN_ORDER, "%s: %s".formatted(key, rows));
                 }
             }

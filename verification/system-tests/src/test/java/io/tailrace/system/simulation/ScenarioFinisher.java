@@ -25,11 +25,8 @@ final class ScenarioFinisher {
     private static final Duration MAX_STANDSTILL = Duration.ofMinutes(30);
 
     /** The steps after which table and router may disagree without either knowing. Only they may need upkeep's repair. */
-    private static final List<Class<? extends SimulationStep>> SILENT_CHANGES = List.of(
-            SimulationStep.Failover.class,
-            SimulationStep.Tear.class,
-            SimulationStep.SetClock.class,
-            Intervention.SetStatus.class);
+    private static final List<Class<? extends SimulationStep>> SILENT_CHANGES =
+            List.of(SimulationStep.Failover.class, SimulationStep.SetClock.class, Intervention.SetStatus.class);
 
     private static final List<Class<? extends SimulationStep>> HOLDS =
             List.of(SimulationStep.Limit.class, Intervention.Pause.class, Intervention.PauseEvents.class);

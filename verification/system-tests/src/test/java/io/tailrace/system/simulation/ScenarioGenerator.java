@@ -63,12 +63,11 @@ final class ScenarioGenerator {
     }
 
     private SimulationScenario generate() {
-        boolean atLeastOnce = random.nextInt(12) == 0;
         boolean hasEvents = random.nextInt(3) == 0;
         boolean hasCommands = !hasEvents || random.nextBoolean();
         List<Supplier<SimulationStep>> troubles = new ArrayList<>();
         troubles.addAll(isSmall ? draw(interventions(), 1 + random.nextInt(2)) : subset(interventions(), 3));
-        troubles.addAll(isSmall ? draw(faults(atLeastOnce), random.nextInt(2)) : subset(faults(atLeastOnce), 3));
+        troubles.addAll(isSmall ? draw(faults(), random.nextInt(2)) : subset(faults(), 3));
         if (hasEvents && random.nextBoolean()) {
             troubles.add(() -> new SimulationStep.AddPartitions(2 + random.nextInt(2)));
         }
@@ -108,7 +107,7 @@ final class ScenarioGenerator {
         for (int left = hasDowntimes ? 1 + random.nextInt(2) : 0; left > 0; left--) {
             steps.addAll(1 + random.nextInt(steps.size()), downtime(hasCommands, hasEvents));
         }
-        return new SimulationScenario(laneRows, atLeastOnce, steps);
+        return new SimulationScenario(laneRows, steps);
     }
 
     /** It matters most to a key whose rows wait, are unread, and are not yet published. */
@@ -165,7 +164,7 @@ final class ScenarioGenerator {
                 Intervention.Upkeep::new);
     }
 
-    private List<Supplier<SimulationStep>> faults(boolean atLeastOnce) {
+    private List<Supplier<SimulationStep>> faults() {
         List<Supplier<SimulationStep>> faults = new ArrayList<>(List.of(
                 () -> new SimulationStep.Large(newRowName(), key(), time()),
                 () -> new Change("t" + random.nextInt(2), pick(Change.Moment.values())),
@@ -193,9 +192,6 @@ final class ScenarioGenerator {
             faults.add(() -> random.nextBoolean()
                     ? new SimulationStep.Alter(pick(SimulatedPublication.Alteration.values()))
                     : new SimulationStep.Recover());
-        }
-        if (atLeastOnce) {
-            faults.add(() -> new SimulationStep.Tear(pick(new String[] {"lane", "parked", "due"})));
         }
         return faults;
     }

@@ -1,16 +1,21 @@
 package io.tailrace.system.simulation;
 
+import io.tailrace.contract.header.CommitTime;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.engine.position.WalPosition;
 import io.tailrace.engine.publish.ResumeCursor;
 import io.tailrace.router.topology.SimulatedRouter.TopicRecord;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.IdentityHashMap;
 import java.util.List;
+import java.util.NavigableSet;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.Predicate;
+import java.util.stream.IntStream;
 
 /**
  * Simulates the engine reading an in-memory WAL. The real {@link ResumeCursor} decides which rows to skip after a
@@ -29,6 +34,7 @@ final class SimulatedEngine {
     private int next;
     private int published;
     private int epoch = 1;
+    private final NavigableSet<Long> dueTimes = new TreeSet<>();
     private final Predicate<TopicRecord> skips;
     private final Set<TopicRecord> skipped = Collections.newSetFromMap(new IdentityHashMap<>());
 
@@ -79,7 +85,25 @@ final class SimulatedEngine {
         List<TopicRecord> batch = readRows(rows);
         committed = cursor.position();
         published = Math.max(published, next);
+        for (TopicRecord record : batch) {
+            long dueAt = record.headers().longValue(HeaderName.NOT_BEFORE).orElse(0);
+            if (dueAt > CommitTime.of(record.headers()).orElse(Long.MAX_VALUE)) {
+                dueTimes.addAll(List.of(0L, dueAt));
+            }
+        }
         return batch;
+    }
+
+    /** Returns the marks of a heartbeat, if the engine has read that far and a scheduled command needs them. */
+    List<TopicRecord> marks(Instant now, int partitions) {
+        Set<Long> due = dueTimes.headSet(now.toEpochMilli(), true);
+        if (!isCaughtUp() || due.isEmpty()) {
+            return List.of();
+        }
+        due.clear();
+        return IntStream.range(0, partitions)
+                .mapToObj(partition -> SimulatedRawRecords.mark(partition, partitions, epoch, now))
+                .toList();
     }
 
     /** Reads rows and crashes before their Kafka transaction commits. */

@@ -80,15 +80,12 @@ final class SimulatedPipeline implements AutoCloseable {
     SimulatedPipeline(SimulationScenario scenario, SimulatedSessions sessions, Path directory) {
         this.sessions = sessions;
         SimulatedRouter router = new SimulatedRouter(
-                routerClock,
-                broker,
-                directory,
-                new RouterOptions(scenario.laneRows(), MAX_MESSAGE_BYTES, scenario.atLeastOnce()));
+                routerClock, broker, directory, new RouterOptions(scenario.laneRows(), MAX_MESSAGE_BYTES));
         this.tasks = new SimulatedTasks(router, this::write);
         this.publication = new SimulatedPublication(sessions.observer(), sessions.owner());
         this.engine = new SimulatedEngine(publication::skips);
         this.routing = new SimulatedRoutes(router);
-        this.checker = new InvariantChecker(scenario.atLeastOnce());
+        this.checker = new InvariantChecker();
         this.application = new SimulatedApplication(this, sessions.concurrent());
         this.dedupModel = new DedupModel(this, sessions.concurrent());
         this.standby = new SimulatedStandby(this, scenario.count(SimulationStep.Failover.class));
@@ -178,6 +175,7 @@ final class SimulatedPipeline implements AutoCloseable {
         }
         List<TopicRecord> batch = engine.publish(rows);
         batch.forEach(this::write);
+        engine.marks(now(), tasks.count()).forEach(this::write);
         if (lost > 0) {
             engine.crash(lost);
         }
@@ -223,8 +221,7 @@ final class SimulatedPipeline implements AutoCloseable {
     }
 
     void lowerMessageLimit() {
-        tasks.forEach(task -> task.restart(new RouterOptions(
-                task.options().laneRows(), LOWERED_BYTES, task.options().atLeastOnce())));
+        tasks.forEach(task -> task.restart(new RouterOptions(task.options().laneRows(), LOWERED_BYTES)));
     }
 
     int execute(int records, End end) throws SQLException {
@@ -273,7 +270,7 @@ final class SimulatedPipeline implements AutoCloseable {
         } else {
             if (record.isDelivery()) {
                 routing.checkDelivery(application.row(record), record);
-                checker.recordDelivery(application.row(record));
+                checker.done(application.row(record));
             }
             executors.stream().filter(each -> each.reads(record.topic())).forEach(each -> each.send(record));
         }

@@ -3,8 +3,10 @@ package io.tailrace.system.simulation;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.tailrace.broker.topic.KeyPartitions;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
+import io.tailrace.contract.header.Mark;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Place;
@@ -81,6 +83,11 @@ final class SimulatedRawRecords {
                     HeaderName.PLACE, Place.unpacked(row.get("place").asLong()).text());
         }
         return new TopicRecord(TOPICS.rawCommands(), Bytes.utf8(key), null, headers.build());
+    }
+
+    static TopicRecord mark(int partition, int partitions, int epoch, Instant readUpTo) {
+        Bytes key = Bytes.of(KeyPartitions.keyFor("mark-", partition, partitions));
+        return new TopicRecord(TOPICS.rawCommands(), key, null, Mark.headers(SOURCE, epoch, readUpTo.toString()));
     }
 
     private static Headers.Builder headers(String id, String name, String key, RecordKind kind) {

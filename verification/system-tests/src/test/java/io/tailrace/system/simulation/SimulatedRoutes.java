@@ -65,8 +65,8 @@ final class SimulatedRoutes {
     private void reload() {
         List<Rule> rules = new ArrayList<>();
         targets.forEach((prefix, to) -> {
-            rules.add(new Rule(prefix + ".*", topic(to)));
-            rules.add(new Rule(prefix + SimulatedRawRecords.STOPS_KEY_SUFFIX, topic(to)).with(OnDeadLetter.HALT_KEY));
+            rules.add(new Rule(prefix + ".*", topic(to)).with(OnDeadLetter.CONTINUE));
+            rules.add(new Rule(prefix + SimulatedRawRecords.STOPS_KEY_SUFFIX, topic(to)));
         });
         router.reload(new RoutesConfig(RoutesConfig.Default.NONE, rules));
     }

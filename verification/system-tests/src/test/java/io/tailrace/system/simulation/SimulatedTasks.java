@@ -145,13 +145,6 @@ final class SimulatedTasks {
         return cause == null ? error : rootCause(cause);
     }
 
-    void crashMidWrite(String store) {
-        inputs.stream()
-                .filter(input -> input.task.options().atLeastOnce() && !input.records.isEmpty())
-                .findFirst()
-                .ifPresent(input -> input.task.processAndCrash(input.records.getFirst(), input.offset, store));
-    }
-
     void restart() {
         tasks.forEach(task -> task.restart(task.options()));
     }

@@ -12,8 +12,7 @@ import java.util.Optional;
 
 /** The ways in which a worker claims and completes a row. The record's offset chooses one, so a scenario repeats. */
 enum SimulatedTransaction {
-    DURABLE,
-    UNFLUSHED,
+    ALONE,
     SHARED;
 
     static SimulatedTransaction of(DueRecord record) {
@@ -38,12 +37,7 @@ enum SimulatedTransaction {
 
     /** Returns false if the claim is lost. */
     boolean completeAndCommit(RowTable table, Connection connection, Claim claim) throws SQLException {
-        return switch (this) {
-            case DURABLE -> table.completeAndCommit(connection, claim);
-            case UNFLUSHED ->
-                table.completeAndCommitUnflushed(connection, claim) && table.flush(connection, List.of(claim.id()));
-            case SHARED -> completeShared(table, connection, claim);
-        };
+        return this == SHARED ? completeShared(table, connection, claim) : table.completeAndCommit(connection, claim);
     }
 
     private static boolean completeShared(RowTable table, Connection connection, Claim alone) throws SQLException {

@@ -17,9 +17,8 @@ import java.util.stream.Stream;
  * empty string is written as {@code -}.
  *
  * @param laneRows maximum number of rows in a lane
- * @param atLeastOnce {@code router.guarantee}
  */
-record SimulationScenario(int laneRows, boolean atLeastOnce, List<SimulationStep> steps) {
+record SimulationScenario(int laneRows, List<SimulationStep> steps) {
 
     private static final String EMPTY = "-";
 
@@ -28,7 +27,7 @@ record SimulationScenario(int laneRows, boolean atLeastOnce, List<SimulationStep
     }
 
     SimulationScenario withSteps(List<SimulationStep> newSteps) {
-        return new SimulationScenario(laneRows, atLeastOnce, newSteps);
+        return new SimulationScenario(laneRows, newSteps);
     }
 
     long count(Class<? extends SimulationStep> kind) {
@@ -42,7 +41,6 @@ record SimulationScenario(int laneRows, boolean atLeastOnce, List<SimulationStep
         String[] setup = lines.get(0).split(" ", -1);
         return new SimulationScenario(
                 Integer.parseInt(setup[1]),
-                setup[2].equals("at-least-once"),
                 lines.stream().skip(1).map(SimulationScenario::parseStep).toList());
     }
 
@@ -85,7 +83,7 @@ record SimulationScenario(int laneRows, boolean atLeastOnce, List<SimulationStep
 
     @Override
     public String toString() {
-        String setup = "lanes %d %s".formatted(laneRows, atLeastOnce ? "at-least-once" : "exactly-once");
+        String setup = "lanes " + laneRows;
         return Stream.concat(Stream.of(setup), steps.stream().map(SimulationScenario::format))
                 .collect(Collectors.joining("\n"));
     }

@@ -119,14 +119,6 @@ interface SimulationStep {
         }
     }
 
-    /** In {@code at-least-once} mode, the router crashes after writing only this store's changelog. */
-    record Tear(String store) implements SimulationStep {
-        @Override
-        public void apply(SimulatedPipeline world) {
-            world.router().crashMidWrite(store);
-        }
-    }
-
     /** Another router instance takes over. The old instance keeps its state directory. */
     record Leave() implements SimulationStep {
         @Override

@@ -13,6 +13,7 @@ import io.tailrace.schema.Scope;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.ReferencePage;
 import io.tailrace.testkit.Stack;
+import java.lang.reflect.Method;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -20,6 +21,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import picocli.CommandLine;
 
 /** Checks that the reference pages match the text generated from the code. Each part's own tests cover its metrics. */
 @RealParts
@@ -77,7 +79,7 @@ class ReferencePagesTest {
 
     @Test
     void commandLine() throws Exception {
-        CliPage printed = new CliPage(CliSurface.root());
+        CliPage printed = new CliPage(program());
         // Each assertion may rewrite the page, so the next one reads it anew.
         new ReferencePage("cli").assertTable("Exit codes", List.of("code", "meaning"), printed.exitCodes());
         new ReferencePage("cli").assertTable("Common options", CliPage.OPTION_COLUMNS, printed.commonOptions());
@@ -113,5 +115,11 @@ class ReferencePagesTest {
                     .doesNotContainAnyElementsOf(PUBLIC_FUNCTIONS);
         }
         page.assertTable("Functions", List.of("function", "parameters", "effect"), rows);
+    }
+
+    private static CommandLine program() throws ReflectiveOperationException {
+        Method commandLine = Class.forName("io.tailrace.cli.Tailrace").getDeclaredMethod("commandLine");
+        commandLine.setAccessible(true);
+        return (CommandLine) commandLine.invoke(null);
     }
 }

@@ -7,6 +7,7 @@ import io.tailrace.broker.offsets.OffsetJournal;
 import io.tailrace.broker.topic.TopicCatalog;
 import io.tailrace.broker.topic.TopicSpec;
 import io.tailrace.contract.config.ConfigReader;
+import io.tailrace.contract.config.Surroundings;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Namespace;
 import io.tailrace.contract.name.Topics;
@@ -18,6 +19,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -80,7 +82,7 @@ class TopicsPageTest {
                 .map(name -> name.replace(".", "\\.").replaceAll("<[^>]+>", "[a-z]+"))
                 .toList();
 
-        assertThat(StoredNames.lines())
+        assertThat(StoredNamesTest.lines())
                 .map(line -> line.substring(line.indexOf(": ") + 2))
                 .filteredOn(name -> name.startsWith(NAMESPACE + "."))
                 .isNotEmpty()
@@ -110,9 +112,19 @@ class TopicsPageTest {
                 "namespace", NAMESPACE,
                 "source", Map.of("database", "shop", "user", "tailrace"),
                 "kafka", Map.of("bootstrap-servers", "localhost:9092"));
-        return ConfigReader.read(file, Map.of(), ConfigurationSurface.STUB_ENVIRONMENT)
-                .match(config -> config, problems -> {
-                    throw new AssertionError(problems);
-                });
+        Surroundings nothing = new Surroundings() {
+            @Override
+            public Optional<String> variable(String name) {
+                return Optional.empty();
+            }
+
+            @Override
+            public String file(String path) {
+                return path;
+            }
+        };
+        return ConfigReader.read(file, Map.of(), nothing).match(config -> config, problems -> {
+            throw new AssertionError(problems);
+        });
     }
 }

@@ -1,4 +1,4 @@
-/** Extracts the public interfaces from the code and compares them with the released ones and with the reference pages. */
+/** Compares the code with the reference pages, and with the names that releases have stored. */
 @NullMarked
 package io.tailrace.system.surface;
 

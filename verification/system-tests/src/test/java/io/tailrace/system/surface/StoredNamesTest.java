@@ -8,6 +8,7 @@ import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Reason;
 import io.tailrace.operations.RowState;
 import io.tailrace.operations.inbound.InboundTopic;
+import io.tailrace.testkit.ReleasedNames;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
@@ -16,14 +17,18 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import org.junit.jupiter.api.Test;
 
 /**
- * Lists the names of headers, dead-letter reasons, states, topics, groups and slots, for the compatibility check.
- * Stored records, scripts and ACLs depend on them.
+ * Checks that the released names of headers, dead-letter reasons, states, topics, groups and slots still exist. Stored
+ * records, scripts and ACLs depend on them.
  */
-final class StoredNames {
+class StoredNamesTest {
 
-    private StoredNames() {}
+    @Test
+    void keepsEveryReleasedName() throws Exception {
+        new ReleasedNames("verification/system-tests/src/test/resources/stored-names.txt").assertKept(lines());
+    }
 
     static Set<String> lines() throws ReflectiveOperationException {
         Set<String> lines = new TreeSet<>();

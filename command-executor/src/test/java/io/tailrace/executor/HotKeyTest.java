@@ -20,14 +20,11 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests batches of one key's rows, which commit asynchronously. Rows lost in a database crash must run again, and rows
- * reported as done must be durable.
- */
+/** Tests the queued rows of one key while the database crashes, a row fails, or another session takes the key. */
 @RealParts
-class KeyBatchTest {
+class HotKeyTest {
 
-    /** Otherwise the WAL writer would flush asynchronous commits almost at once. */
+    /** Otherwise the WAL writer would hide a commit that does not wait for its flush. */
     @BeforeEach
     void delayWalWriter(Stack stack) throws SQLException {
         stack.execute("ALTER SYSTEM SET wal_writer_delay = '10s'");
@@ -42,7 +39,7 @@ class KeyBatchTest {
 
     @Test
     @Tag("ci")
-    void rerunsRowsLostInDatabaseCrashInOrder(Stack stack) throws Exception {
+    void rowsRunOnceAndInOrderThroughDatabaseCrash(Stack stack) throws Exception {
         try (ExecutorFixture shop = ExecutorFixture.open(stack)) {
             CountDownLatch queued = new CountDownLatch(1);
             CountDownLatch half = new CountDownLatch(1);
@@ -94,7 +91,7 @@ class KeyBatchTest {
                 done.add(id);
                 shop.redeliver(id, "ship", "hot", 0, "1:" + (i + 2));
             }
-            // This row stays uncommitted, so the batch ends before it.
+            // This row stays uncommitted, so the key waits there.
             open.setAutoCommit(false);
             UUID uncommitted = ExecutorFixture.insert(open, "ship", "hot");
             shop.redeliver(uncommitted, "ship", "hot", 0, "1:9", xid(open));
@@ -146,7 +143,7 @@ class KeyBatchTest {
         }
     }
 
-    /** Another session takes the key's lock in the middle of the batch and keeps it. */
+    /** Another session takes the key's lock between two rows and keeps it. */
     @Test
     void reportsCompletedRowsWhenKeyLockIsLost(Stack stack) throws Exception {
         try (ExecutorFixture shop = ExecutorFixture.open(stack);
@@ -173,7 +170,6 @@ class KeyBatchTest {
                     }),
                     EffectHandlers.handler("ship", command -> {
                         if (runs.incrementAndGet() == 3) {
-                            // Spin, because a batch has a short time limit.
                             take.countDown();
                             while (DatabaseFaults.count(watch, DatabaseFaults.COUNT_KEY_LOCK_WAITERS) == 0) {
                                 Thread.onSpinWait();

@@ -1,0 +1,163 @@
+package io.tailrace.router.topology;
+
+import static io.tailrace.contract.config.RoutesConfig.Default.CONTEXT;
+import static io.tailrace.router.topology.RouterTestDriver.START;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tailrace.contract.header.HeaderName;
+import io.tailrace.contract.header.Headers;
+import io.tailrace.contract.header.Mark;
+import io.tailrace.contract.name.Topics;
+import io.tailrace.contract.record.RecordKind;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** Tests how commands follow the clock of their source. Times are seconds after {@link RouterTestDriver#START}. */
+class MarksTest {
+
+    private static final String SHOP = "shop/shop";
+    private static final String BOOKS = "shop/books";
+    private static final Duration DAY = Duration.ofDays(1);
+
+    private RouterTestDriver driver = new RouterTestDriver(CONTEXT);
+
+    @AfterEach
+    void close() {
+        driver.close();
+    }
+
+    @Test
+    void noTimeoutAndNoRestartEndsTheWait() {
+        command(SHOP, "cancel", "k", 0, 60);
+        mark(SHOP, 0);
+        restart();
+        driver.advance(DAY);
+        driver.advance(DAY);
+        mark(SHOP, 59);
+        assertThat(dispatched()).isEmpty();
+
+        command(SHOP, "paid", "k", 59, 58);
+        mark(SHOP, 60);
+        assertThat(dispatched()).containsExactly("paid", "cancel");
+        assertThat(driver.read("shop.commands.dlq")).isEmpty();
+    }
+
+    @Test
+    void commandWaitsForOneThatWasCommittedInTheMillisecondBeforeItsTime() {
+        mark(SHOP, 0);
+        command(SHOP, "cancel", "k", 0, 60);
+        String justBefore = START.plusSeconds(60).minusNanos(800_000).toString();
+        Headers paid = headers(SHOP, "paid", "k", 59, 59).with(HeaderName.CE_TIME, justBefore);
+        driver.pipe(driver.topics.rawCommands(), paid, "k", "{}");
+        mark(SHOP, 60);
+
+        assertThat(dispatched()).containsExactly("paid", "cancel");
+    }
+
+    @Test
+    void silentSourceDelaysNoOtherSourceAndNoCommandWithoutAKey() {
+        mark(SHOP, 0);
+        mark(BOOKS, 0);
+        command(SHOP, "waits", "k", 0, 10);
+        command(SHOP, "keyless", null, 0, 20);
+        command(BOOKS, "scheduled", "k", 0, 30);
+        driver.advance(DAY);
+        command(BOOKS, "plain", "k", 40, 40);
+
+        assertThat(dispatched()).containsExactly("keyless", "scheduled", "plain");
+    }
+
+    @Test
+    void commandsAreDueByAClockThatIsAheadOfTheRouters() {
+        command(SHOP, "scheduled", "k", 240, 243);
+        command(SHOP, "began later", "k", 242, 241);
+        command(SHOP, "began first", "k", 244, 240);
+        command(SHOP, "keyless", null, 244, 244);
+
+        assertThat(dispatched()).containsExactly("began later", "scheduled", "began first", "keyless");
+    }
+
+    @Test
+    void burstKeepsItsOrderThroughARestartAndAClockThatIsSetBack() {
+        mark(SHOP, 0);
+        for (int n = 0; n < 300; n++) {
+            command(SHOP, "burst " + n, "k", 0, 10_000);
+        }
+        command(SHOP, "before the step", "k", 10_800, 10_800);
+        restart();
+        // The offsets of a new driver begin at 0 again.
+        Headers after = headers(SHOP, "after the step", "k", 5, 5).with(HeaderName.SEQ, "1:1000");
+        driver.pipe(driver.topics.rawCommands(), after, "k", "{}");
+        driver.advance(Duration.ofSeconds(1));
+        assertThat(dispatched()).endsWith("burst 299", "before the step", "after the step");
+
+        command(SHOP, "scheduled", "k", 6, 60);
+        driver.advance(DAY);
+        assertThat(dispatched()).isEmpty();
+    }
+
+    @Test
+    void earlyReplyDoesNotTakeACommandAwayFromTheMarks() {
+        mark(SHOP, 0);
+        command(SHOP, "postponed", "k", 0, 60);
+        Headers early = headers(SHOP, "postponed", "k", 0, 60).toBuilder()
+                .put(HeaderName.KIND, RecordKind.EARLY.text())
+                .put(HeaderName.SEQ, "1:1")
+                .put(HeaderName.WAIT, 59_000)
+                .build();
+        driver.pipe(driver.topics.retry(Topics.COMMANDS), early, "k", "{}");
+        driver.advance(DAY);
+        assertThat(dispatched()).isEmpty();
+
+        mark(SHOP, 60);
+        assertThat(dispatched()).containsExactly("postponed");
+    }
+
+    @Test
+    void runNowOfAWaitingRowDoesNotWaitForTheRoutersClock() {
+        driver.reply(RecordKind.FAILED, "row", "k", 1, "1:10", Map.of(HeaderName.WAIT, "600000"));
+        Headers runNow = headers(SHOP, "row", "k", 240, 240).toBuilder()
+                .put(HeaderName.KIND, RecordKind.CONTROL.text())
+                .put(HeaderName.CONTROL, "run-now")
+                .put(HeaderName.TURN, 2)
+                .put(HeaderName.PLACE, "1:10")
+                .build();
+        driver.pipe(driver.topics.rawCommands(), runNow, "k", null);
+        driver.advance(Duration.ofSeconds(1));
+
+        assertThat(driver.readIds("shop.commands.redelivery")).containsExactly("row");
+    }
+
+    private void restart() {
+        PreloadedStores stores = driver.copyStores();
+        driver.close();
+        driver = new RouterTestDriver(
+                stores, new RouterTestDriver.InstanceSettings(List.of(), RouterTestDriver.MAX_BYTES));
+    }
+
+    private List<String> dispatched() {
+        return driver.readIds("shop.commands");
+    }
+
+    private void mark(String source, int committed) {
+        Headers mark = Mark.headers(source, 1, START.plusSeconds(committed).toString());
+        driver.pipe(driver.topics.rawCommands(), mark, "mark-0", null);
+    }
+
+    private void command(String source, String id, @Nullable String key, int committed, int runAt) {
+        driver.pipe(
+                driver.topics.rawCommands(), headers(source, id, key, committed, runAt), key == null ? id : key, "{}");
+    }
+
+    private static Headers headers(String source, String id, @Nullable String key, int committed, int runAt) {
+        return RouterTestDriver.rawHeaders(id, "ship-order", key, RecordKind.COMMAND).toBuilder()
+                .put(HeaderName.CE_SOURCE, source)
+                .put(HeaderName.CE_TIME, START.plusSeconds(committed).toString())
+                .put(HeaderName.NOT_BEFORE, START.plusSeconds(runAt).toEpochMilli())
+                .build();
+    }
+}
