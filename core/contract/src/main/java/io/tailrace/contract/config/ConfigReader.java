@@ -3,6 +3,7 @@ package io.tailrace.contract.config;
 import io.tailrace.contract.config.ConfigSection.Value;
 import io.tailrace.contract.config.ExecutorConfig.MissingHandler;
 import io.tailrace.contract.name.Namespace;
+import io.tailrace.contract.name.RowName;
 import io.tailrace.contract.retry.RetryPolicy;
 import io.tailrace.contract.route.OnDeadLetter;
 import io.tailrace.contract.schedule.Schedule;
@@ -91,7 +92,7 @@ public final class ConfigReader {
                 root.build(ConfigKeys.NAMESPACE, () -> new Namespace(root.get(ConfigKeys.NAMESPACE)));
         Value<List<SourceConfig>> sources = SourceConfigReader.read(root);
         Value<KafkaConfig> kafka = readKafka(root.section("kafka"));
-        Value<TopicsConfig> topics = readTopics(root.section("topics"));
+        Value<TopicsConfig> topics = readTopics(root.section("topics"), kafka);
         Value<OutboxConfig> outbox = readOutbox(root.section("outbox"));
         Value<EngineConfig> engine = readEngine(root.section("engine"));
         Map<String, ConfigSection> subscriptionSections =
@@ -141,7 +142,12 @@ public final class ConfigReader {
                 servers.get(), properties, child.fileBackedValues(), section.get(ConfigKeys.MARKER_BUG_WARNING)));
     }
 
-    private static Value<TopicsConfig> readTopics(ConfigSection section) {
+    private static Value<TopicsConfig> readTopics(ConfigSection section, Value<KafkaConfig> kafka) {
+        KafkaConfig read = kafka.orNull();
+        Map<String, String> properties = read == null ? Map.of() : read.properties();
+        requireCopies(section, ConfigKeys.REPLICATION, properties, "replication.factor");
+        requireCopies(section, ConfigKeys.MIN_INSYNC_REPLICAS, properties, "topic.min.insync.replicas");
+        requireCopies(section, ConfigKeys.MIN_INSYNC_REPLICAS, properties, "min.insync.replicas");
         return section.build(() -> new TopicsConfig(
                 section.get(ConfigKeys.PARTITIONS),
                 section.get(ConfigKeys.REPLICATION),
@@ -152,6 +158,17 @@ public final class ConfigReader {
                 Math.toIntExact(section.get(ConfigKeys.MAX_MESSAGE_BYTES)),
                 section.get(ConfigKeys.RAW_RETENTION),
                 section.get(ConfigKeys.HISTORY)));
+    }
+
+    /** Tailrace ignores the Kafka property, so a default must not give less durability than the property asks for. */
+    private static void requireCopies(
+            ConfigSection topics, ConfigKey<Integer> key, Map<String, String> properties, String property) {
+        String asked = properties.getOrDefault(property, "").strip();
+        if (!topics.has(key.name()) && asked.matches("[0-9]{1,9}") && Integer.parseInt(asked) > topics.get(key)) {
+            topics.report(
+                    "would get fewer replicas than kafka.properties.%s asks for, which Tailrace ignores; set %s instead"
+                            .formatted(property, key.path()));
+        }
     }
 
     private static Value<OutboxConfig> readOutbox(ConfigSection section) {
@@ -199,7 +216,7 @@ public final class ConfigReader {
 
     private static Value<ExecutorConfig> readExecutor(
             ConfigSection section, Value<RetryPolicy> retry, Value<HandlerSettings> handlers) {
-        Map<String, String> switchedOff = section.section("switched-off").strings();
+        Map<String, String> switchedOff = readSwitchedOff(section, RowName::command);
         Map<String, Value<WebhookConfig>> webhooks = new HashMap<>();
         section.section("webhooks").sections().forEach((name, child) -> webhooks.put(name, readWebhook(child)));
         return section.build(() -> new ExecutorConfig(
@@ -217,6 +234,13 @@ public final class ConfigReader {
                                 .get(),
                         handlers.orElse(HandlerSettings.NONE).onDeadLetterByName()),
                 readMissingHandlerTimeout(section)));
+    }
+
+    static Map<String, String> readSwitchedOff(ConfigSection parent, Function<String, RowName.Verdict> parser) {
+        ConfigSection section = parent.section("switched-off");
+        Map<String, String> reasons = section.strings();
+        reasons.keySet().forEach(name -> section.requireMatchable(name, name, parser));
+        return reasons;
     }
 
     /** A stated {@code halt-key} also stops the keys that the default excepts. */
@@ -273,7 +297,9 @@ public final class ConfigReader {
     }
 
     private static Value<RedactConfig> readRedact(ConfigSection section) {
-        Map<String, List<String>> events = section.section("events").lists();
+        ConfigSection ofEvents = section.section("events");
+        Map<String, List<String>> events = ofEvents.lists();
+        events.keySet().forEach(name -> ofEvents.requireMatchable(name, name, RowName::event));
         Map<String, List<String>> commands = section.section("commands").lists();
         return section.build(() -> new RedactConfig(events, commands, section.get(ConfigKeys.SCRUB)));
     }

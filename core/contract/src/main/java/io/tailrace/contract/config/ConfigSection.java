@@ -1,6 +1,8 @@
 package io.tailrace.contract.config;
 
 import io.tailrace.contract.config.ValueType.InvalidValueException;
+import io.tailrace.contract.name.NamePattern;
+import io.tailrace.contract.name.RowName;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -8,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -73,6 +76,16 @@ final class ConfigSection {
     /** Reports a problem with the section as a whole. */
     void report(String problem) {
         report.add(path, problem);
+    }
+
+    /** Reports a problem with one key if no row can have a name that matches the key's name or pattern. */
+    void requireMatchable(String name, String pattern, Function<String, RowName.Verdict> parser) {
+        new NamePattern(pattern)
+                .problem(parser)
+                .ifPresent(cause -> report(
+                        name,
+                        "'%s' matches no valid name, because %s; write a name, or a pattern such as billing.*"
+                                .formatted(pattern, cause)));
     }
 
     /** The value of a key, or its default; missing if a problem was reported. */

@@ -2,6 +2,7 @@ package io.tailrace.contract.config;
 
 import io.tailrace.contract.config.ConfigSection.Value;
 import io.tailrace.contract.name.NamePattern;
+import io.tailrace.contract.name.RowName;
 import io.tailrace.contract.retry.RetryPolicy;
 import io.tailrace.contract.route.OnDeadLetter;
 import java.time.Duration;
@@ -37,7 +38,9 @@ final class HandlerSettingsReader {
         fixed.limits().forEach((name, each) -> limits.put(name, Value.of(each)));
         // The widest patterns are read first, because the narrower entries inherit from them.
         Map<String, ConfigSection> entries = new TreeMap<>(NamePattern.MOST_SPECIFIC_FIRST.reversed());
-        entries.putAll(executor.section("retry-by-name").sections());
+        ConfigSection byName = executor.section("retry-by-name");
+        entries.putAll(byName.sections());
+        entries.keySet().forEach(name -> byName.requireMatchable(name, name, RowName::command));
         entries.forEach(this::readRetry);
         subscriptionSections.forEach(this::readSubscription);
         limitSections.sections().forEach(this::readLimit);
@@ -78,7 +81,7 @@ final class HandlerSettingsReader {
         Value<List<String>> events =
                 hasEvents ? section.strings(ConfigKeys.SUBSCRIPTION_EVENTS) : Value.of(List.of("*"));
         Value<RetryPolicy> retry = ConfigReader.readRetry(section.section("retry"), ConfigKeys.SUBSCRIPTION_RETRY);
-        Map<String, String> switchedOff = section.section("switched-off").strings();
+        Map<String, String> switchedOff = ConfigReader.readSwitchedOff(section, RowName::event);
         Value<SubscriptionConfig> subscription = section.build(() -> new SubscriptionConfig(
                 name,
                 events.get(),

@@ -17,8 +17,9 @@ import java.util.function.BiConsumer;
 import java.util.function.Function;
 
 /**
- * Finds settings that are valid but can never apply. They are warnings instead of errors, so that a file that once
- * started keeps starting. A message names the key, the cause and the mend, and never contains a secret.
+ * Finds settings that are valid but do not apply in this process. They are warnings instead of errors, because each
+ * is harmless, or can be right for another process or deployment that shares the file. A message names the key, the
+ * cause and the mend, and never contains a secret.
  */
 public final class IneffectiveSettings {
 
@@ -45,7 +46,6 @@ public final class IneffectiveSettings {
         check.checkContracts();
         check.checkCommandNames(handled);
         config.subscriptions().forEach(check::checkSubscription);
-        check.checkRedaction();
         check.checkHttp();
         return List.copyOf(check.warnings);
     }
@@ -223,17 +223,6 @@ public final class IneffectiveSettings {
         if (checkValid(key, text, RowName::event)
                 && subscription.events().stream().noneMatch(pattern -> mayOverlap(pattern, text))) {
             warn(key, "the subscription takes only %s; correct the name".formatted(subscription.events()));
-        }
-    }
-
-    private void checkRedaction() {
-        for (String pattern : new TreeSet<>(config.redact().events().keySet())) {
-            if (!pattern.contains("*") && RowName.event(pattern).name().isEmpty()) {
-                warn(
-                        "redact.events." + pattern,
-                        "an event name has at least two segments, so these secrets are not hidden; write %s.*"
-                                .formatted(unversioned(pattern)));
-            }
         }
     }
 

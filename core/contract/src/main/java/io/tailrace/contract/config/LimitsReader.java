@@ -2,10 +2,12 @@ package io.tailrace.contract.config;
 
 import io.tailrace.contract.config.ConfigSection.Value;
 import io.tailrace.contract.config.LimitConfig.Rate;
+import io.tailrace.contract.name.RowName;
 import io.tailrace.contract.name.Topics;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -18,13 +20,13 @@ final class LimitsReader {
 
     /** Checks an entry that only overrides keys of a limit which handlers declare. */
     static void validateValues(ConfigSection section) {
-        readNames(section, ConfigKeys.LIMIT_EVENTS);
+        readNames(section, ConfigKeys.LIMIT_EVENTS, RowName::event);
         section.build(() -> parseRate(section.get(ConfigKeys.LIMIT_RATE)));
     }
 
     static Value<LimitConfig> read(String name, ConfigSection section) {
-        Value<List<String>> commands = readNames(section, ConfigKeys.LIMIT_COMMANDS);
-        Value<List<String>> events = readNames(section, ConfigKeys.LIMIT_EVENTS);
+        Value<List<String>> commands = readNames(section, ConfigKeys.LIMIT_COMMANDS, RowName::command);
+        Value<List<String>> events = readNames(section, ConfigKeys.LIMIT_EVENTS, RowName::event);
         Value<String> channel = section.build(() -> readChannel(section));
         Value<Rate> rate = section.build(() -> parseRate(section.get(ConfigKeys.LIMIT_RATE)));
         return section.build(() -> new LimitConfig(
@@ -38,8 +40,11 @@ final class LimitsReader {
                 section.has(ConfigKeys.LIMIT_PER.name())));
     }
 
-    private static Value<List<String>> readNames(ConfigSection section, ConfigKey<String> key) {
-        return section.has(key.name()) ? section.strings(key) : Value.of(List.of("*"));
+    private static Value<List<String>> readNames(
+            ConfigSection section, ConfigKey<String> key, Function<String, RowName.Verdict> parser) {
+        Value<List<String>> names = section.has(key.name()) ? section.strings(key) : Value.of(List.of("*"));
+        names.orElse(List.of()).forEach(name -> section.requireMatchable(key.name(), name, parser));
+        return names;
     }
 
     private static String readChannel(ConfigSection section) {

@@ -2,6 +2,7 @@ package io.tailrace.contract.config;
 
 import static io.tailrace.contract.config.ConfigFixture.minimal;
 import static io.tailrace.contract.config.ConfigFixture.minimalWith;
+import static io.tailrace.contract.config.ConfigFixture.problems;
 import static io.tailrace.contract.config.ConfigFixture.read;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -12,7 +13,7 @@ import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** Tests patterns in the keys that take names, and the warnings about settings that can never apply. */
+/** Tests patterns in the keys that take names, and what becomes of settings that can never apply. */
 class NamedSettingsTest {
 
     private static final Map<String, String> HALT = Map.of("on-dead-letter", "halt-key");
@@ -84,24 +85,67 @@ class NamedSettingsTest {
     void namesKeysThatMatchNothing() {
         assertThat(warnings(
                         "executor.retry-by-name",
-                        Map.of("ledger", HALT, "ledger.pots", HALT, "legder.*", HALT, "ledger/post", HALT),
-                        "executor.switched-off",
-                        Map.of("ledger.%", ""),
+                        Map.of("ledger", HALT, "ledger.pots", HALT, "legder.*", HALT),
                         "subscriptions.billing.events",
                         List.of("sales.*"),
                         "subscriptions.billing.switched-off",
-                        Map.of("stock.moved", "", "sales", ""),
-                        "redact.events",
-                        Map.of("sales", List.of("card"))))
+                        Map.of("stock.moved", "")))
                 .satisfiesExactly(
                         line -> assertThat(line).contains("retry-by-name.ledger has no effect", "mean ledger.*?"),
                         line -> assertThat(line).contains("ledger.pots has no effect", "mean ledger.post?"),
-                        line -> assertThat(line).contains("ledger/post has no effect", "no valid name"),
                         line -> assertThat(line).contains("legder.* has no effect", "mean ledger.*?"),
-                        line -> assertThat(line).contains("executor.switched-off.ledger.% has no effect"),
-                        line -> assertThat(line).contains("billing.switched-off.sales has", "two segments"),
-                        line -> assertThat(line).contains("stock.moved has no effect", "takes only [sales.*]"),
-                        line -> assertThat(line).contains("redact.events.sales has no effect", "write sales.*"));
+                        line -> assertThat(line).contains("stock.moved has no effect", "takes only [sales.*]"));
+    }
+
+    @Test
+    void refusesNamesThatNoRowCanHave() {
+        assertThat(problems(minimalWith(
+                        "executor.retry-by-name", Map.of("ledger/post", HALT),
+                        "executor.switched-off", Map.of("ledger.%", ""),
+                        "subscriptions.billing.events", List.of("sales.*"),
+                        "subscriptions.billing.switched-off", Map.of("sales", ""),
+                        "limits.bank", Map.of("commands", List.of("bank.*", "pay, refund"), "rate", "5/s"),
+                        "limits.mail", Map.of("subscription", "billing", "events", List.of("sales"), "rate", "5/s"),
+                        "limits.declared.events", List.of("stock"))))
+                .allMatch(line -> line.contains("matches no valid name"))
+                .satisfiesExactlyInAnyOrder(
+                        line -> assertThat(line).contains("executor.retry-by-name.ledger/post"),
+                        line -> assertThat(line).contains("executor.switched-off.ledger.%"),
+                        line -> assertThat(line).contains("subscriptions.billing.switched-off.sales", "two segments"),
+                        line -> assertThat(line).contains("limits.bank.commands", "'pay, refund'"),
+                        line -> assertThat(line).contains("limits.mail.events", "'sales'"),
+                        line -> assertThat(line).contains("limits.declared.events", "'stock'"));
+    }
+
+    @Test
+    void refusesSecretsOfEventsThatCannotExist() {
+        List<String> card = List.of("card");
+
+        assertThat(problems(minimalWith(
+                        "redact.events", Map.of("sales", card, "stock.v2", card, "audit.*", card, "*", card),
+                        "redact.commands", Map.of("charge", card, "audit.*", card))))
+                .satisfiesExactly(
+                        line -> assertThat(line).contains("redact.events.audit.*", "reserved"),
+                        line -> assertThat(line).contains("redact.events.sales", "two segments"),
+                        line -> assertThat(line).contains("redact.events.stock.v2", "two segments"));
+    }
+
+    @Test
+    void refusesToKeepFewerCopiesThanAnIgnoredKafkaPropertyAsksFor() {
+        Map<String, String> more = Map.of("replication.factor", "5", "topic.min.insync.replicas", "3");
+
+        assertThat(problems(minimalWith("kafka.properties", more)))
+                .satisfiesExactly(
+                        line -> assertThat(line).contains("properties.replication.factor", "set topics.replication"),
+                        line -> assertThat(line).contains("insync.replicas", "set topics.min-insync-replicas"));
+        assertThat(problems(minimalWith("kafka.properties", Map.of("min.insync.replicas", "3"))))
+                .hasSize(1);
+        assertThat(problems(minimalWith(
+                        "kafka.properties", more, "topics", Map.of("replication", "1", "min-insync-replicas", "1"))))
+                .isEmpty();
+        assertThat(problems(minimalWith(
+                        "kafka.properties", Map.of("replication.factor", "-1", "topic.min.insync.replicas", "2"))))
+                .isEmpty();
     }
 
     @Test
