@@ -1,8 +1,10 @@
 package io.tailrace.engine;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tailrace.contract.config.SourceConfig;
+import io.tailrace.postgres.ConnectFailure;
 import io.tailrace.postgres.SessionPurpose;
 import io.tailrace.postgres.Sessions;
 import io.tailrace.testkit.ChildJvm;
@@ -11,6 +13,7 @@ import io.tailrace.testkit.Stack;
 import io.tailrace.testkit.TopicReader;
 import java.sql.Connection;
 import java.time.Instant;
+import java.util.Calendar;
 import java.util.SimpleTimeZone;
 import java.util.TimeZone;
 import org.junit.jupiter.api.Tag;
@@ -29,6 +32,20 @@ class JvmDefaultsTest {
         assertThat(sessionTime(source, TimeZone.getTimeZone("PST"))).isEqualTo("2020-06-30 17:00:00-07");
         assertThat(sessionTime(source, new SimpleTimeZone(-77 * 60_000, "Nowhere/Known")))
                 .isEqualTo("2020-06-30 22:43:00-01:17");
+    }
+
+    @Test
+    void refusesToTakeDaylightSavingTimeFromTheJvm(Stack stack) {
+        SourceConfig source = EngineFixture.config(stack).source();
+        SimpleTimeZone zone = new SimpleTimeZone(-77 * 60_000, "Nowhere/Known");
+        zone.setStartRule(Calendar.APRIL, 1, 0);
+        zone.setEndRule(Calendar.OCTOBER, 1, 0);
+
+        assertThatThrownBy(() -> sessionTime(source, zone))
+                .isInstanceOfSatisfying(
+                        ConnectFailure.class,
+                        failure -> assertThat(failure.needsOperator()).isTrue())
+                .hasMessageContainingAll("Nowhere/Known", "-Duser.timezone");
     }
 
     @Test

@@ -35,6 +35,9 @@ public final class ConnectFailure extends SQLException {
     private static final String CLIENT_KEY_FIX =
             "check source.sslcert, source.sslkey and source.sslpassword; a PEM key must be unencrypted PKCS#8 in a file of mode 0600."
                     + " Convert another with openssl pkcs8 -topk8 -nocrypt";
+    private static final String ZONE_FIX =
+            "if the server does not know the JVM's time zone, update the server's time zone data or set -Duser.timezone;"
+                    + " otherwise check source.properties.options";
     private static final String POOLER_FIX =
             "give the engine PostgreSQL's own address in source.host and source.port; the other parts may use the pooler";
 
@@ -98,6 +101,9 @@ public final class ConnectFailure extends SQLException {
         String state = Objects.requireNonNullElse(error.getSQLState(), "08001");
         if (errorText.contains("unsupported startup parameter: replication")) {
             return pooler(source, errorText);
+        }
+        if (JvmTimeZone.isRefusedZone(error)) {
+            return refused(source, user, error, ZONE_FIX);
         }
         String fix = fromServer(error)
                 ? fixForServer(state, errorText, source, user)

@@ -65,7 +65,10 @@ final class JvmTimeZone {
         throw refusal;
     }
 
-    /** The zone itself, its other names, and last its current offset, which every server accepts. */
+    /**
+     * The zone itself, its other names, and last its current offset, which every server accepts. The offset cannot
+     * replace a zone with daylight saving time, because all local times in the JVM would be wrong after the next change.
+     */
     private static List<TimeZone> candidates(TimeZone zone) {
         List<TimeZone> candidates = new ArrayList<>(List.of(zone));
         Arrays.stream(TimeZone.getAvailableIDs(zone.getRawOffset()))
@@ -74,12 +77,14 @@ final class JvmTimeZone {
                 .map(TimeZone::getTimeZone)
                 .filter(zone::hasSameRules)
                 .forEach(candidates::add);
-        int offsetMillis = zone.getOffset(Clock.systemUTC().millis());
-        candidates.add(TimeZone.getTimeZone(ZoneOffset.ofTotalSeconds(offsetMillis / 60_000 * 60)));
+        if (!zone.observesDaylightTime()) {
+            int offsetMillis = zone.getOffset(Clock.systemUTC().millis());
+            candidates.add(TimeZone.getTimeZone(ZoneOffset.ofTotalSeconds(offsetMillis / 60_000 * 60)));
+        }
         return candidates;
     }
 
-    private static boolean isRefusedZone(SQLException error) {
+    static boolean isRefusedZone(SQLException error) {
         return Stream.<Throwable>iterate(error, cause -> cause != null, Throwable::getCause)
                 .anyMatch(cause -> cause instanceof SQLException sql && mayBeAboutZone(sql));
     }
