@@ -44,6 +44,10 @@ final class StoredStart {
     /** After this time the caller can report the progress, or stop. */
     private static final Duration TURN = Duration.ofSeconds(2);
 
+    private static final String UNUSABLE =
+            "its start cannot be stored, so it would skip events after a loss of Kafka's data."
+                    + " Run tailrace db migrate, and grant this role SELECT, INSERT and DELETE on subscription_start";
+
     private final TailraceConfig config;
     private final SubscriptionConfig subscription;
     private final Supplier<DataSource> pool;
@@ -59,6 +63,13 @@ final class StoredStart {
         this.subscription = subscription;
         this.pool = pool;
         this.clock = clock;
+    }
+
+    /** A subscription that begins at the earliest event loses nothing without the table, so it does not wait. */
+    Optional<String> reasonToWait() throws SQLException {
+        return subscription.from() == From.LATEST && !inTransaction(this::isUsable)
+                ? Optional.of(UNUSABLE)
+                : Optional.empty();
     }
 
     /** Returns the starts of all subscriptions; none if the table cannot be used. */
@@ -136,10 +147,7 @@ final class StoredStart {
         boolean isUsable = table.isUsable();
         if (!isUsable && !hasWarned && subscription.from() == From.LATEST) {
             hasWarned = true;
-            LOG.warn(
-                    "Only Kafka knows where subscription {} began, so it would skip events after a loss of Kafka's data."
-                            + " Run tailrace db migrate, and grant this role SELECT, INSERT and DELETE on subscription_start",
-                    subscription.name());
+            LOG.warn("Subscription {} needs an operator: {}", subscription.name(), UNUSABLE);
         }
         return isUsable;
     }

@@ -261,6 +261,11 @@ final class SubscriptionSource implements ChannelWorkers.RowSource {
     /** Settles where the subscription's patterns begin. Returns false if it has to be called again. */
     private boolean prepareStart(SubscriptionOffsets offsets, List<String> routed) {
         try {
+            Optional<String> obstacle = started ? Optional.empty() : storedStart.reasonToWait();
+            if (obstacle.isPresent()) {
+                workers.markWaiting(obstacle.get());
+                return false;
+            }
             List<Start> stored = storedStart.readAll();
             if (offsets.initializer().hasStarted(redeliveryTopic)) {
                 begin(offsets, routed, false);

@@ -47,7 +47,26 @@ public enum Discovery {
         }
     }
 
-    /** Like {@link #complete}, but warns and returns the given configuration if Kafka fails. */
+    /**
+     * Like {@link #complete}, but waits for a slow Kafka.
+     *
+     * @throws OperationFailedException if Kafka fails
+     */
+    public TailraceConfig completeForVerb(TailraceConfig config) {
+        try {
+            return complete(config.with(ClientSettings.withPatience(config.kafka())))
+                    .with(config.kafka());
+        } catch (InterruptException stopping) {
+            throw stopping;
+        } catch (KafkaException e) {
+            throw new OperationFailedException("the subscriptions of applications cannot be read from Kafka", e);
+        }
+    }
+
+    /**
+     * Like {@link #complete}, but warns and returns the given configuration if Kafka fails. Only for a verb that must
+     * work while Kafka is down.
+     */
     public TailraceConfig tryToComplete(TailraceConfig config) {
         try {
             return complete(config);
@@ -72,7 +91,10 @@ public enum Discovery {
                         && visible.containsAll(List.of(topics.redelivery(name), topics.deadLetters(name)))
                         && !config.subscriptionNames().contains(name))
                 .collect(Collectors.toSet());
-        if (names.isEmpty() || !visible.contains(topics.operations())) {
+        // The list omits a topic that ACLs hide, whereas describing that topic fails.
+        if (names.isEmpty()
+                || AdminCalls.describeExisting(admin, List.of(topics.operations()))
+                        .isEmpty()) {
             return List.of();
         }
         return new RecordedSubscriptions(config)

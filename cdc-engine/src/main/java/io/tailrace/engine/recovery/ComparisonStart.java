@@ -12,7 +12,6 @@ import java.util.Comparator;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
-import org.apache.kafka.common.errors.TopicAuthorizationException;
 
 /**
  * Chooses the time from which a recovery compares outbox rows with raw records. An older row may have been published
@@ -51,20 +50,10 @@ final class ComparisonStart {
         this.config = config;
         this.assessment = assessment;
         this.scanner = scanner;
-        this.horizon = readHorizon(config, warnings);
+        this.horizon = Horizon.read(config);
         horizon.ifPresent(each -> warnings.accept(
                 "the raw topic took over from another at %s. A --since before that time sends delivered events a second time"
                         .formatted(each.time())));
-    }
-
-    private static Optional<Horizon> readHorizon(TailraceConfig config, Consumer<String> warnings) {
-        try {
-            return Horizon.read(config);
-        } catch (TopicAuthorizationException e) {
-            warnings.accept("topic %s may not be read, so it is unknown whether an earlier raw topic had the older rows"
-                    .formatted(config.topicNames().operations()));
-            return Optional.empty();
-        }
     }
 
     /**

@@ -80,6 +80,9 @@ public final class GapRecovery {
     private final SlotBacklog backlog;
     private final List<String> warnings = new ArrayList<>();
 
+    /** The highest epoch of the waiting rows in the tables. It is read only if Kafka has no position. */
+    private int storedEpoch;
+
     /** @param progress receives a message for each step */
     public GapRecovery(TailraceConfig config, RecoveryRequest request, Clock clock, Consumer<String> progress) {
         this.config = config;
@@ -144,6 +147,10 @@ public final class GapRecovery {
             EngineTopics.TopicIds ids, Function<EngineTopics.TopicIds, Optional<WalPosition>> position)
             throws SQLException {
         Optional<WalPosition> last = position.apply(ids);
+        if (last.isEmpty()) {
+            // It may refuse, so it comes before the slot is moved.
+            storedEpoch = StoredEpochs.highest(connections, preflight.tables());
+        }
         return preflight.assess(
                 source.readVerifiedState(last, Duration.ZERO), last, ids.rawEvents(), ids.rawCommands());
     }
@@ -234,12 +241,10 @@ public final class GapRecovery {
             PreflightResult assessment,
             RawTopicScanner scanner,
             long gapTo,
-            RecoveryReport.@Nullable ComparisonSummary compared)
-            throws SQLException {
+            RecoveryReport.@Nullable ComparisonSummary compared) {
         int epoch = assessment.lastPosition().isPresent()
                 ? assessment.lastPosition().get().epoch()
-                : Math.max(
-                        scanner.highestEpoch(), StoredEpochs.highest(connections, preflight.tables(), warnings::add));
+                : Math.max(scanner.highestEpoch(), storedEpoch);
         return new RecoveryResult(
                 request,
                 config.slot(),

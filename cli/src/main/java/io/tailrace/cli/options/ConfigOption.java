@@ -160,7 +160,7 @@ public class ConfigOption {
 
     /** Like {@link #readAndProbe}, and adds the subscriptions that only applications declare. */
     public final TailraceConfig readAndDiscover(ServerProbe... servers) {
-        return Discovery.RECORDED.tryToComplete(readAndProbe(servers));
+        return Discovery.RECORDED.completeForVerb(readAndProbe(servers));
     }
 
     /**

@@ -1,10 +1,7 @@
 package io.tailrace.operations.upkeep;
 
-import io.tailrace.broker.client.ClientSettings;
 import io.tailrace.broker.client.KafkaClients;
-import io.tailrace.broker.client.KafkaTimeouts;
 import io.tailrace.broker.offsets.OffsetCheckpoint;
-import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.StopSignal;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.TableNames;
@@ -15,13 +12,10 @@ import io.tailrace.operations.progress.EngineProgress;
 import io.tailrace.operations.progress.EngineProgress.ReadHorizon;
 import io.tailrace.operations.work.CommandAdmin;
 import java.time.Duration;
-import java.util.HashMap;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import org.apache.kafka.clients.admin.Admin;
-import org.apache.kafka.clients.admin.AdminClientConfig;
 import org.apache.kafka.common.KafkaException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -41,8 +35,6 @@ public final class CommandPurge {
 
     /** Outlasts a turn of upkeep, which holds the same lock. */
     private static final Duration LOCK_TIMEOUT = RetentionSchedule.TURN.plusSeconds(20);
-
-    private static final int REQUEST_TIMEOUT_MS = 5_000;
 
     private final TailraceConfig config;
     private final OperatorDatabase database;
@@ -73,7 +65,7 @@ public final class CommandPurge {
      * @param age the minimum time since the command finished; at least {@link #MIN_AGE}
      * @param dryRun whether to count only
      * @return the number of rows; empty if nothing was deleted because the engine did not confirm the WAL in time
-     * @throws OperationFailedException if the database is unreachable, the wait for the lock times out, or the executors
+     * @throws OperationFailedException if the database or Kafka fails, the wait for the lock times out, or the executors
      *     still need finished rows
      */
     public Optional<Long> purge(Optional<String> name, Duration age, boolean dryRun) {
@@ -112,23 +104,17 @@ public final class CommandPurge {
         });
     }
 
-    /** The purge also serves operators who have access only to the database. */
     private void refuseIfExecutorsNeedRows() {
-        Map<String, Object> settings = new HashMap<>(ClientSettings.admin(config.kafka()));
-        settings.put(AdminClientConfig.REQUEST_TIMEOUT_MS_CONFIG, REQUEST_TIMEOUT_MS);
-        settings.put(
-                AdminClientConfig.DEFAULT_API_TIMEOUT_MS_CONFIG,
-                Math.toIntExact(KafkaTimeouts.BROKER_FAILOVER.toMillis()));
         String group = config.namespace()
                 .executorGroup(Topics.COMMANDS, config.source().name());
-        try (Admin admin = KafkaClients.admin(settings)) {
+        try (Admin admin = KafkaClients.admin(config.kafka())) {
             RereadRows.whyKept(new OffsetCheckpoint(config, group), admin).ifPresent(why -> {
                 throw new OperationFailedException("finished commands are not deleted " + why);
             });
-        } catch (KafkaException | StartRefused error) {
-            LOG.warn(
-                    "Cannot ask Kafka whether executors still need finished commands; purging anyway: {}",
-                    error.toString());
+        } catch (KafkaException e) {
+            throw new OperationFailedException(
+                    "nothing was deleted, because Kafka does not tell whether executors still need finished commands",
+                    e);
         }
     }
 }

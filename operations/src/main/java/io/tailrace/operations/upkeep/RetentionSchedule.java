@@ -5,6 +5,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.function.Function;
+import org.apache.kafka.common.KafkaException;
 import org.jspecify.annotations.Nullable;
 
 /** Begins the {@linkplain RetentionJob retention passes}, spreads each over time, and gives it its turns. Not thread-safe. */
@@ -51,7 +52,12 @@ final class RetentionSchedule {
     private Pass begin() {
         long startNanos = System.nanoTime();
         WorkThrottle pace = new WorkThrottle(interval.dividedBy(wasComplete ? SPREAD : HURRIED));
-        return new Pass(newJob.apply(pace), pace, startNanos);
+        try {
+            return new Pass(newJob.apply(pace), pace, startNanos);
+        } catch (KafkaException e) {
+            metrics.recordPurgeBlocked(true);
+            throw e;
+        }
     }
 
     boolean hasUnfinishedPass() {

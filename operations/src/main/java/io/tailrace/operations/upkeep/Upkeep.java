@@ -112,7 +112,7 @@ public final class Upkeep implements Part {
                 rhythm.everyRetention(),
                 metrics,
                 pace -> new RetentionJob(
-                        Discovery.RUNNING.tryToComplete(config), metrics, clock, new TableScanner(stop, pace)));
+                        Discovery.RUNNING.complete(config), metrics, clock, new TableScanner(stop, pace)));
         this.verification = new VerifyJob(config, config.router().routes(), metrics, clock);
         this.verifyLoop = BackgroundLoop.paced(
                 "tailrace-verify-" + source,

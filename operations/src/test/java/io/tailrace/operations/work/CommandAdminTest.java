@@ -186,6 +186,7 @@ class CommandAdminTest {
         stack.execute("INSERT INTO tailrace.internal_command (command_name, status, completed_at, run_at)"
                 + " SELECT name, 'COMPLETED', now() - age, now() - age FROM (VALUES ('a.x', interval '3 hours'), ('a.x', interval '1 hour'),"
                 + " ('a.y', interval '3 hours'), ('b', interval '3 hours')) AS v (name, age)");
+        stack.createTopic("operations", 1);
         List<String> names = new ArrayList<>();
         CommandPurge purge = new CommandPurge(config, names::add);
         Duration age = Duration.ofHours(2);

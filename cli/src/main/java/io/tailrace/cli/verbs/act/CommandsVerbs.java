@@ -257,7 +257,9 @@ public final class CommandsVerbs extends Verb.Group {
             if (age.compareTo(CommandPurge.MIN_AGE) < 0) {
                 throw new UsageError("--older-than must be 1h or more");
             }
-            TailraceConfig loadedConfig = config.readAndProbe(ServerProbe.POSTGRES);
+            TailraceConfig loadedConfig = dryRun
+                    ? config.readAndProbe(ServerProbe.POSTGRES)
+                    : config.readAndProbe(ServerProbe.POSTGRES, ServerProbe.KAFKA);
             try (LoggedAction log = new LoggedAction(spec, loadedConfig)) {
                 Map<String, Long> names = new HashMap<>();
                 long rows = new CommandPurge(loadedConfig, each -> names.merge(each, 1L, Long::sum))

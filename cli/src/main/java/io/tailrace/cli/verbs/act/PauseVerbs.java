@@ -108,7 +108,7 @@ final class PauseVerbs {
 
         @Override
         public Integer call() {
-            TailraceConfig loadedConfig = config.readAndDiscover(ServerProbe.POSTGRES);
+            TailraceConfig loadedConfig = Discovery.RECORDED.tryToComplete(config.readAndProbe(ServerProbe.POSTGRES));
             List<OutputRow> rows = new ArrayList<>();
             for (String subscription : loadedConfig.subscriptionNames()) {
                 PauseAdmin pauses = PauseAdmin.ofEvents(loadedConfig.source(), subscription);

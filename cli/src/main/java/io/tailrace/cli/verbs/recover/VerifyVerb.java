@@ -18,6 +18,7 @@ import io.tailrace.contract.name.Topics;
 import io.tailrace.engine.EngineOperations;
 import io.tailrace.operations.CopyGuard;
 import io.tailrace.operations.Discovery;
+import io.tailrace.operations.OperationFailedException;
 import io.tailrace.operations.TimeWindow;
 import io.tailrace.operations.verify.EventResender;
 import io.tailrace.operations.verify.Finding;
@@ -162,9 +163,9 @@ public final class VerifyVerb extends Verb.WithOutput {
     /** Exit code 1 must mean that a row is wrong, so a server that does not answer is a refusal here. */
     private TailraceConfig readConfig() {
         try {
-            return Discovery.RUNNING.tryToComplete(config.readAndProbe(ServerProbe.KAFKA, ServerProbe.POSTGRES));
-        } catch (VerbFailedException e) {
-            throw new StartRefused(String.valueOf(e.getMessage()));
+            return Discovery.RUNNING.completeForVerb(config.readAndProbe(ServerProbe.KAFKA, ServerProbe.POSTGRES));
+        } catch (VerbFailedException | OperationFailedException e) {
+            throw new StartRefused(e.getMessage() + KafkaErrors.advice(e));
         }
     }
 

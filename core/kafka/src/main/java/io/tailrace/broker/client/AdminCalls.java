@@ -27,6 +27,7 @@ import org.apache.kafka.common.errors.GroupAuthorizationException;
 import org.apache.kafka.common.errors.GroupIdNotFoundException;
 import org.apache.kafka.common.errors.InterruptException;
 import org.apache.kafka.common.errors.TimeoutException;
+import org.apache.kafka.common.errors.TopicAuthorizationException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 
 /** Blocking wrappers for Kafka admin calls, which throw the unwrapped {@link KafkaException}. */
@@ -57,9 +58,13 @@ public final class AdminCalls {
     /** Describes the given topics, omitting those that do not exist. */
     public static Map<String, TopicDescription> describeExisting(Admin admin, Collection<String> topics) {
         Map<String, TopicDescription> found = new HashMap<>();
-        admin.describeTopics(Set.copyOf(topics))
-                .topicNameValues()
-                .forEach((name, future) -> awaitIfTopicExists(future).ifPresent(topic -> found.put(name, topic)));
+        admin.describeTopics(Set.copyOf(topics)).topicNameValues().forEach((name, future) -> {
+            try {
+                awaitIfTopicExists(future).ifPresent(topic -> found.put(name, topic));
+            } catch (TopicAuthorizationException withoutName) {
+                throw new TopicAuthorizationException(Set.of(name));
+            }
+        });
         return found;
     }
 

@@ -1,7 +1,6 @@
 package io.tailrace.broker.offsets;
 
 import io.tailrace.broker.client.AdminCalls;
-import io.tailrace.broker.client.KafkaErrors;
 import io.tailrace.broker.read.TopicScanner;
 import io.tailrace.broker.topic.KeyPartitions;
 import io.tailrace.broker.topic.OperationsTopic;
@@ -245,15 +244,7 @@ public record GroupOffsetInitializer(
         List<TopicPartition> incomplete = initialize(newTopics, committed, first);
         writeState(
                 initialized.stream().filter(topic -> !states.containsKey(topic)).toList(), INITIALIZED);
-        try {
-            new OffsetCheckpoint(config, group).saveAtStart(admin);
-        } catch (TopicAuthorizationException e) {
-            LOG.warn(
-                    "Offsets of group {} cannot be backed up for lack of a Kafka"
-                            + " permission, so they are lost if Kafka expires them{}",
-                    group,
-                    KafkaErrors.advice(e));
-        }
+        new OffsetCheckpoint(config, group).saveAtStart(admin);
         return incomplete;
     }
 

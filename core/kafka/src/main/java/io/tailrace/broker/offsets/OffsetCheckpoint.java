@@ -175,13 +175,6 @@ public record OffsetCheckpoint(TailraceConfig config, String group) {
                         Map.of(OFFSETS_KEY, format(admin, offsets), ACTIVE_KEY, Boolean.toString(mayBeBehind)));
     }
 
-    /** Discards the checkpoint, unless it is the only copy of the offsets. */
-    void discard(Admin admin) {
-        if (!AdminCalls.committedOffsets(admin, group).isEmpty() && readStored().containsKey(OFFSETS_KEY)) {
-            new OperationsTopic(config).write(keyPrefix(), Map.of(OFFSETS_KEY, ""));
-        }
-    }
-
     /**
      * Restores the checkpoint if the group has no offsets at all. Leaves out topics that were deleted since. Also
      * corrects {@link RewoundOffsets} if the group has no members, which would do that themselves.

@@ -1,7 +1,6 @@
 package io.tailrace.broker.offsets;
 
 import io.tailrace.broker.client.AdminCalls;
-import io.tailrace.broker.client.KafkaErrors;
 import io.tailrace.broker.read.TopicScanner;
 import io.tailrace.broker.topic.OperationsTopic;
 import io.tailrace.broker.topic.TopicCatalog;
@@ -30,16 +29,12 @@ import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.errors.TopicAuthorizationException;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Copies the router's consumer offsets to a compacted topic, in the transaction that commits them. The router has no
  * other protection against duplicates, so expired offsets must be restored exactly. Thread-safe.
  */
 public final class OffsetJournal {
-
-    private static final Logger LOG = LoggerFactory.getLogger(OffsetJournal.class);
 
     /** Holds the last commit of each busy input. Each further part of the journal that is searched is longer. */
     private static final long FIRST_SEARCH_OFFSETS = 1_000;
@@ -49,10 +44,6 @@ public final class OffsetJournal {
 
     private final TailraceConfig config;
     private final TopicPartition journalPartition;
-    private volatile boolean writable;
-
-    /** Whether this router discarded the checkpoint and has not replaced it yet. */
-    private boolean checkpointDiscarded;
 
     public OffsetJournal(TailraceConfig config) {
         this.config = config;
@@ -74,63 +65,50 @@ public final class OffsetJournal {
     }
 
     /**
-     * Creates the topic if it is missing, as Kafka Streams does with changelogs. While it cannot be created or written,
-     * the router runs without journal and checkpoint. Call this periodically, because topic and rights can change.
+     * Creates the topic if it is missing, as Kafka Streams does with changelogs. Call this periodically, because the topic
+     * can be deleted.
+     *
+     * @throws StartRefused if the topic cannot be created
+     * @throws TopicAuthorizationException if this user may not read and write the topic
      */
-    public synchronized void ensure(Admin admin) {
-        OffsetCheckpoint checkpoint =
-                new OffsetCheckpoint(config, config.namespace().routerApplicationId());
-        TopicSpec spec = spec(config);
-        try {
-            if (AdminCalls.describeExisting(admin, List.of(journalPartition.topic()))
-                    .isEmpty()) {
-                new TopicProvisioner(admin, config.kafka().bootstrapServers(), true).ensure(List.of(spec));
-            }
-            requireWriteAccess(admin);
-        } catch (StartRefused | TopicAuthorizationException e) {
-            if (writable || !checkpointDiscarded) {
-                // Discard before the first commit that the journal lacks.
-                checkpoint.discard(admin);
-                checkpointDiscarded = true;
-                writable = false;
-                LOG.warn(
-                        "The router cannot back up its offsets to topic {}, so they cannot be restored if Kafka expires them: {}{}",
-                        journalPartition.topic(),
-                        e.getMessage(),
-                        KafkaErrors.advice(e));
-            }
-            return;
+    public void ensure(Admin admin) {
+        if (AdminCalls.describeExisting(admin, List.of(journalPartition.topic()))
+                .isEmpty()) {
+            new TopicProvisioner(admin, config.kafka().bootstrapServers(), true).ensure(List.of(spec(config)));
         }
-        writable = true;
-        if (checkpointDiscarded) {
-            checkpoint.save(admin);
-            checkpointDiscarded = false;
-        }
+        requireAccess(admin);
     }
 
-    /** A user who may not write the journal cannot tell whether it is complete, so must not save or restore with it. */
-    private void requireWriteAccess(Admin admin) {
+    /**
+     * A router of release 0.7 that may not write the journal commits without it. So such a user cannot tell whether the
+     * journal is complete, and must not save or restore with it.
+     */
+    private void requireAccess(Admin admin) {
         Set<String> topics = Set.of(journalPartition.topic());
         var described = admin.describeTopics(topics, new DescribeTopicsOptions().includeAuthorizedOperations(true));
         for (TopicDescription topic :
                 AdminCalls.await(described.allTopicNames()).values()) {
             Set<AclOperation> allowed = topic.authorizedOperations();
-            if (allowed != null && !allowed.contains(AclOperation.WRITE)) {
-                throw new TopicAuthorizationException(topics);
+            // A broker that reports rights lists at least Describe.
+            if (allowed != null
+                    && !allowed.isEmpty()
+                    && !allowed.containsAll(Set.of(AclOperation.READ, AclOperation.WRITE))) {
+                throw new TopicAuthorizationException(
+                        "the router needs Read and Write on topic %s, which backs up its offsets"
+                                .formatted(topic.name()),
+                        topics);
             }
         }
     }
 
     /** Adds offsets to the producer's open transaction. A failure fails the commit. */
     public void write(Producer<byte[], byte[]> producer, Map<TopicPartition, OffsetAndMetadata> offsets) {
-        if (writable) {
-            offsets.forEach((input, offset) -> {
-                byte[] key = Bytes.utf8(input.topic() + " " + input.partition()).array();
-                byte[] value = Bytes.utf8(Long.toString(offset.offset())).array();
-                var unused = producer.send(
-                        new ProducerRecord<>(journalPartition.topic(), 0, key, value), (metadata, failure) -> {});
-            });
-        }
+        offsets.forEach((input, offset) -> {
+            byte[] key = Bytes.utf8(input.topic() + " " + input.partition()).array();
+            byte[] value = Bytes.utf8(Long.toString(offset.offset())).array();
+            var unused = producer.send(
+                    new ProducerRecord<>(journalPartition.topic(), 0, key, value), (metadata, failure) -> {});
+        });
     }
 
     /** Returns the end offsets of the commands topic and the audit feed, which routers of every release write. */
@@ -151,7 +129,7 @@ public final class OffsetJournal {
                 .isEmpty()) {
             return Optional.empty();
         }
-        requireWriteAccess(admin);
+        requireAccess(admin);
         var stable = admin.listOffsets(
                 Map.of(journalPartition, OffsetSpec.latest()), new ListOffsetsOptions(IsolationLevel.READ_COMMITTED));
         return Optional.of(new OffsetAndMetadata(
@@ -174,7 +152,7 @@ public final class OffsetJournal {
             }
             Map<TopicPartition, Long> end =
                     AdminCalls.listOffsets(admin, List.of(journalPartition), OffsetSpec.latest());
-            requireWriteAccess(admin);
+            requireAccess(admin);
             if (outputGrew && end.containsValue(from.offset())) {
                 return false; // A router may have run without the journal, as release 0.1.0 does.
             }

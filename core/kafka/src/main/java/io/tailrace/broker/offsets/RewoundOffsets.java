@@ -1,7 +1,6 @@
 package io.tailrace.broker.offsets;
 
 import io.tailrace.broker.client.AdminCalls;
-import io.tailrace.broker.client.KafkaErrors;
 import io.tailrace.contract.config.TailraceConfig;
 import java.util.HashMap;
 import java.util.List;
@@ -17,7 +16,6 @@ import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.InterruptException;
-import org.apache.kafka.common.errors.TopicAuthorizationException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -47,13 +45,7 @@ public record RewoundOffsets(TailraceConfig config) {
      */
     public Map<TopicPartition, OffsetAndMetadata> findForReader(
             Admin admin, Map<TopicPartition, OffsetAndMetadata> committed, Predicate<TopicPartition> mayBeReset) {
-        Map<TopicPartition, OffsetAndMetadata> rewound;
-        try {
-            rewound = find(admin, committed, mayBeReset);
-        } catch (TopicAuthorizationException e) {
-            LOG.warn("The router cannot compare its offsets with their backup{}", KafkaErrors.advice(e));
-            return Map.of();
-        }
+        Map<TopicPartition, OffsetAndMetadata> rewound = find(admin, committed, mayBeReset);
         if (!rewound.isEmpty()) {
             LOG.warn(
                     "Kafka has forgotten commits of the router's group, so look for errors of the group coordinator in"

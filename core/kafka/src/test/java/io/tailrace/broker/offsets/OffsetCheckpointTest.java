@@ -1,7 +1,6 @@
 package io.tailrace.broker.offsets;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
@@ -25,6 +24,7 @@ import org.apache.kafka.common.acl.AccessControlEntry;
 import org.apache.kafka.common.acl.AclBinding;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.acl.AclPermissionType;
+import org.apache.kafka.common.errors.TopicAuthorizationException;
 import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.ResourcePattern;
 import org.apache.kafka.common.resource.ResourceType;
@@ -91,28 +91,7 @@ class OffsetCheckpointTest {
         assertThat(expireAndRestart()).isOne();
     }
 
-    @Test
-    void refusesRestoreAfterCommitWithJournalDenied() {
-        startRouter();
-        AclBinding denied = deny(AclOperation.ALL);
-        journal.ensure(admin);
-        commit();
-        revoke(denied);
-        assertThatThrownBy(this::expireAndRestart).hasMessageContaining("no checkpoint can restore");
-    }
-
-    @Test
-    void resumesJournalWhenRightsReturn() {
-        startRouter();
-        AclBinding denied = deny(AclOperation.ALL);
-        journal.ensure(admin);
-        revoke(denied);
-        journal.ensure(admin);
-        commit();
-        assertThat(expireAndRestart()).isOne();
-    }
-
-    /** Release 0.1.0 neither writes the journal nor discards the checkpoint. */
+    /** Release 0.1.0 does not write the journal. */
     @Test
     void refusesRestoreIfOnlyOutputHasGrown() {
         String commands = stack.createTopic("commands", 1);
@@ -178,14 +157,16 @@ class OffsetCheckpointTest {
     }
 
     @Test
-    void routerCommitsWithoutRightsOnJournal() {
-        for (AclOperation operation : List.of(AclOperation.ALL, AclOperation.CREATE, AclOperation.WRITE)) {
+    void routerStartsOnlyWithAllRightsOnJournal() {
+        for (AclOperation operation : List.of(AclOperation.ALL, AclOperation.READ, AclOperation.WRITE)) {
             AclBinding denied = deny(operation);
-            journal = new OffsetJournal(config);
-            startRouter();
-            assertThatCode(this::commit).as("%s denied", operation).doesNotThrowAnyException();
+            assertThatThrownBy(this::startRouter, "%s denied", operation)
+                    .isInstanceOf(TopicAuthorizationException.class);
             revoke(denied);
         }
+        startRouter();
+        commit();
+        assertThat(expireAndRestart()).isOne();
     }
 
     private OffsetCheckpoint checkpoint() {
@@ -225,7 +206,9 @@ class OffsetCheckpointTest {
         try (var producer = KafkaClients.producer(settings)) {
             producer.initTransactions();
             producer.beginTransaction();
-            journal.write(producer, offsets);
+            if (group.equals(config.namespace().routerApplicationId())) {
+                journal.write(producer, offsets);
+            }
             producer.commitTransaction();
         }
         AdminCalls.await(admin.alterConsumerGroupOffsets(group, offsets).all());
