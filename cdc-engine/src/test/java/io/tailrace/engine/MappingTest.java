@@ -163,17 +163,33 @@ class MappingTest {
     }
 
     @Test
+    void leavesOutNullHeadersAndSendsScalarsAsText(Stack stack) throws Exception {
+        EngineFixture.migrate(stack);
+        try (EngineFixture fixture = new EngineFixture(stack).started();
+                Connection connection = stack.connect()) {
+            for (String write : List.of(
+                    "INSERT INTO tailrace.outbox (id, event_name, headers) VALUES (?::uuid, 'a.b', ?::json)",
+                    "SELECT tailrace.emit('a.b', id => ?::uuid, headers => ?::json)")) {
+                String id = insert(connection, write, "{\"none\": null, \"n\": 1.50, \"yes\": true}");
+
+                ConsumerRecord<byte[], byte[]> record = fixture.awaitRecord(fixture.topics.rawEvents(), id);
+                assertThat(record.headers().headers("tailrace-reason")).isEmpty();
+                assertThat(record.headers().headers("none")).isEmpty();
+                assertThat(List.of(header(record, "n"), header(record, "yes"))).containsExactly("1.50", "true");
+            }
+        }
+    }
+
+    @Test
     void publishesRowWithInvalidHeadersAsMalformed(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
         Map<String, String> problems = new LinkedHashMap<>();
         problems.put("[]", "headers are not a JSON object");
-        problems.put("{\"good\":\"g\",\"n\":1}", "header 'n' is not a string");
-        problems.put("{\"good\":\"g\",\"o\":{\"x\":[1]},\"n\":null}", "header 'o' is not a string");
+        problems.put("{\"good\":\"g\",\"o\":{\"x\":[1]},\"n\":null}", "header 'o' is an object or an array");
         problems.put("{\"CE_id\":\"forged\",\"good\":\"g\"}", "header name 'CE_id' is reserved");
         problems.put("{\"Tailrace-turn\":\"9\",\"good\":\"g\"}", "header name 'Tailrace-turn' is reserved");
         problems.put("{\"good\":\"g\",\"good\":\"h\"}", "header 'good' is given twice");
         problems.put("{\"good\":\"g\",\"\":\"h\"}", "a header has no name");
-        problems.put("{\"good\":\"g\",\"half\":\"\\ud800\"}", "header 'half' is not well-formed text");
         problems.put("{\"big\":\"" + "x".repeat(17_000) + "\"}", "headers take more than 16384 bytes");
         problems.put("{\"deep\":" + "[".repeat(1500) + "]".repeat(1500) + "}", "headers cannot be read");
         try (EngineFixture fixture = new EngineFixture(stack).started();
@@ -339,7 +355,7 @@ class MappingTest {
         try (PreparedStatement statement = connection.prepareStatement(sql)) {
             statement.setString(1, id);
             statement.setString(2, value);
-            statement.executeUpdate();
+            statement.execute();
         }
         return id;
     }

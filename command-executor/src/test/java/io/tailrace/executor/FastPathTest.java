@@ -296,7 +296,7 @@ class FastPathTest {
             UUID scrubbed = two.publish(null);
             UUID malformed = two.publish(null);
             stack.execute("UPDATE tailrace.outbox SET payload = '{\"n\": null}' WHERE id = '" + scrubbed + "'");
-            stack.execute("UPDATE tailrace.outbox SET headers = '{\"a\": 1}' WHERE id = '" + malformed + "'");
+            stack.execute("UPDATE tailrace.outbox SET headers = '{\"a\": [1]}' WHERE id = '" + malformed + "'");
 
             assertThat(dispatchWithSecret(two, RedactConfig.Scrub.ON_DONE, List.of(whole, scrubbed, malformed)))
                     .containsExactly(Outcome.HANDLED, Outcome.NOT_TAKEN, Outcome.NOT_TAKEN);

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * never from Kafka. An event's content comes from its {@link EventContent}.
  *
  * @param payload null if there is none, or if the verdict did not require reading it
- * @param headersJson the application's headers, as a JSON object of strings
+ * @param headersJson the application's headers, as a JSON object
  * @param lagMillis the time from due to claimed
  */
 public record ClaimedRow(

@@ -1,7 +1,5 @@
 package io.tailrace.executor.claim;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.core.type.TypeReference;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tailrace.contract.header.HeaderName;
@@ -22,7 +20,6 @@ import org.jspecify.annotations.Nullable;
 public final class CustomHeaders {
 
     private static final ObjectMapper JSON = new ObjectMapper();
-    private static final TypeReference<Map<String, String>> STRINGS = new TypeReference<>() {};
 
     private CustomHeaders() {}
 
@@ -31,18 +28,10 @@ public final class CustomHeaders {
      * a producer's interceptor may have added some after the size was checked.
      *
      * @param json SQL NULL and JSON null both mean that there are no headers
-     * @throws IllegalArgumentException if the text is not an object, or a member is null or no scalar
+     * @throws IllegalArgumentException if the text is not an object, or a member is an object or an array
      */
     public static Map<String, String> fromJson(@Nullable String json) {
-        try {
-            Map<String, String> headers = json == null ? null : JSON.readValue(json, STRINGS);
-            if (headers != null && headers.containsValue(null)) {
-                throw new IllegalArgumentException("a header is null");
-            }
-            return headers == null ? Map.of() : Map.copyOf(headers);
-        } catch (JsonProcessingException e) {
-            throw new IllegalArgumentException("the headers are not a JSON object of strings", e);
-        }
+        return HeadersColumn.asMap(json);
     }
 
     /** Like {@link #fromJson}, without the mark of a received event. */

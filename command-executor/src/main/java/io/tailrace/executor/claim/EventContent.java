@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param payload null if the event has none or the record omits it
  * @param payloadOmitted whether the payload must be loaded from the raw topic or the outbox
- * @param headersJson the application's headers as a JSON object of strings; null if there are none
+ * @param headersJson the application's headers as a JSON object; null if there are none
  * @param replay whether an operator replayed the event's dead letter
  * @param replayId the {@code tailrace-replay-id} of the record, which outlasts the retries of a replay
  */

@@ -41,6 +41,9 @@ public final class InboundDecoder {
     private static final int MAX_CACHED_NAMES = 1024;
     private static final int MAX_CONTENT_TYPE_LENGTH = 255;
 
+    /** What Go and .NET send for an id that nobody has set. It identifies nothing. */
+    private static final String UNSET_ID = new UUID(0, 0).toString();
+
     /** Where Confluent's serializers can put the bytes that otherwise precede the value. */
     private static final String SCHEMA_ID_HEADER = "__value_schema_id";
 
@@ -181,6 +184,9 @@ public final class InboundDecoder {
                     .formatted(inbound.name()));
         }
         Identity identity = inbound.eventId().isPresent() ? statedIdentity(fields) : declared;
+        if (identity.id().equals(UNSET_ID)) {
+            identity = Identity.NONE;
+        }
         Received mark = markOf(record, envelope, identity, name, position);
         Received former = identity.equals(declared) && envelope.attributes().equals(written.attributes())
                 ? mark
@@ -320,9 +326,13 @@ public final class InboundDecoder {
             return null;
         }
         try {
-            return name.version(OptionalInt.of(Integer.parseInt(text)))
+            int version = Integer.parseInt(text);
+            if (version == 0) {
+                return null;
+            }
+            return name.version(OptionalInt.of(version))
                     .orElseThrow(
-                            () -> new UnreadableRecord("ce_eventversion is below 1, or contradicts the event name"));
+                            () -> new UnreadableRecord("ce_eventversion is negative, or contradicts the event name"));
         } catch (NumberFormatException e) {
             throw new UnreadableRecord("ce_eventversion is not a whole number");
         }

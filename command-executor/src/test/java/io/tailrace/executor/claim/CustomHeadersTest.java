@@ -32,7 +32,7 @@ class CustomHeadersTest {
 
     @Test
     void refusesWhatNoMapOfStringsCanHold() {
-        for (String json : List.of("[]", "{\"a\":{}}", "{\"a\":null}")) {
+        for (String json : List.of("[]", "{\"a\":{}}", "{\"a\":[]}")) {
             assertThatIllegalArgumentException().as(json).isThrownBy(() -> CustomHeaders.fromJson(json));
         }
     }

@@ -84,6 +84,18 @@ class IdentitiesTest {
     }
 
     @Test
+    void anIdOfZerosIdentifiesNothingAndVersionZeroIsNone() throws Exception {
+        String zeros = new UUID(0, 0).toString();
+        send("ce_specversion=1.0 ce_source=/shop ce_eventversion=0 ce_id=" + zeros, "1", "1");
+        send("id=" + zeros, "2", "2");
+        assertThat(receive()).containsExactly("1", "1", "2", "2");
+        settings.put("event-id", "{a}");
+        send("a=" + zeros, "3", "4");
+        assertThat(receive()).containsExactly("3", "4");
+        assertThat(seekBack()).isEmpty();
+    }
+
+    @Test
     void aRecordOfAnotherUserIsNoRepeat() throws Exception {
         send("id=42 ce_userid=ada", "1");
         send("id=42 ce_userid=bea", "1", "1");

@@ -55,7 +55,7 @@ class ExecutorReplyTest {
         assertThat(headers.text(HeaderName.CONTENT_TYPE)).contains("application/json");
         assertThat(headers.text(HeaderName.CE_TENANTID)).contains("acme");
         assertThat(headers.text("channel")).contains("web");
-        assertThat(headers.text("n")).as("non-string header value").isEmpty();
+        assertThat(headers.text("n")).contains("1");
         assertThat(headers.text(HeaderName.CE_ID)).as("reserved").contains(ID.toString());
         assertThat(dead(requeued(null), row("{\"n\": 1}", null)).value()).isEqualTo(Bytes.utf8("{\"n\": 1}"));
     }
@@ -67,7 +67,7 @@ class ExecutorReplyTest {
         assertThat(headerA("{\"a\":\"first\",\"a\":1}")).contains("first");
         assertThat(headerA("{\"a\":\"first\",\"a\":\"" + large + "\"}")).contains("first");
         assertThat(headerA("{\"a\":\"" + large + "\",\"a\":\"last\"}")).isEmpty();
-        assertThat(headerA("{\"a\":\"\\ud800\"}")).isEmpty();
+        assertThat(headerA("{\"a\":\"\\ud800\"}")).contains("\ufffd");
         assertThat(headerA("{\"a\":" + large.repeat(8).replace('x', ' ') + "\"padded\"}"))
                 .isEmpty();
     }

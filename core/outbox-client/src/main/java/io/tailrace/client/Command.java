@@ -47,7 +47,7 @@ public final class Command extends Row<Command> {
      * Sets the deduplication key. At most one command per key and tenant is pending at a time, or two with {@link
      * OnDuplicate#QUEUE}. Commands without a tenant count as one more tenant.
      *
-     * @param dedupKey at most 512 characters
+     * @param dedupKey 1 to 512 characters
      * @param onDuplicate the action to take if a pending command already has this key
      */
     public Command dedup(String dedupKey, OnDuplicate onDuplicate) {

@@ -87,7 +87,8 @@ public final class Commands {
      *     called
      * @throws IllegalArgumentException if a field of the origin is too long, or {@link OnDuplicate#QUEUE} lacks an
      *     ordering key
-     * @throws SQLException with SQLSTATE 22P02 if the payload is not JSON, or 23P01 if the id already exists
+     * @throws SQLException with SQLSTATE 22P02 if the payload is not JSON, 23P01 if the id already exists, or 22023 if
+     *     the command would be dropped as the duplicate of a command with another name
      */
     public UUID schedule(Connection connection, Command command) throws SQLException {
         return scheduleAll(connection, List.of(command)).get(0);

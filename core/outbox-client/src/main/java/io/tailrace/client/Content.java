@@ -24,10 +24,12 @@ record Content(
     /** Limit on the total UTF-8 size of a row's custom header names and values. */
     static final int MAX_HEADER_BYTES = 16 * 1024;
 
+    private static final UUID NIL_ID = new UUID(0, 0);
+
     static final Content EMPTY = new Content(null, null, Payload.NONE, Map.of(), false);
 
     Content withId(UUID value) {
-        return new Content(value, key, payload, headers, standsAlone);
+        return new Content(NIL_ID.equals(value) ? null : value, key, payload, headers, standsAlone);
     }
 
     Content withKey(@Nullable String value) {

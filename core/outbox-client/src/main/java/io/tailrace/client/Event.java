@@ -40,15 +40,16 @@ public final class Event extends Row<Event> {
 
     /**
      * Sets the event's version, which must match the name's {@code .vN} suffix if present. Defaults to the suffix, or
-     * 1.
+     * 1. Version 0 means unset.
      */
     public Event version(int eventVersion) {
-        if (name.version(OptionalInt.of(eventVersion)).isEmpty()) {
+        OptionalInt stated = eventVersion == 0 ? OptionalInt.empty() : OptionalInt.of(eventVersion);
+        if (name.version(stated).isEmpty()) {
             throw new IllegalArgumentException(
-                    "event_version %d contradicts the name '%s' or is below 1; a name that ends in .v2 allows only version 2"
+                    "event_version %d contradicts the name '%s' or is negative; a name that ends in .v2 allows only version 2"
                             .formatted(eventVersion, name.text()));
         }
-        return new Event(name, OptionalInt.of(eventVersion), content(), source);
+        return new Event(name, stated, content(), source);
     }
 
     Event madeFrom(Object typed) {

@@ -7,6 +7,9 @@ import java.util.Locale;
  *
  * <p>If a worker is still running the pending command after half a second, every mode but {@link #QUEUE} throws
  * {@link DuplicateCommandException}. That run may have missed the changes of the caller's transaction.
+ *
+ * <p>{@link #IGNORE} and {@link #QUEUE} fail with an {@link java.sql.SQLException} if the waiting command has another name,
+ * because the new command's work would never be done. Versions of one name count as that name.
  */
 public enum OnDuplicate {
     /** Throw {@link DuplicateCommandException}; the transaction stays usable. */

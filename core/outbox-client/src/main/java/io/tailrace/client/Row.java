@@ -80,7 +80,7 @@ public abstract sealed class Row<S extends Row<S>> permits Event, Command {
         return with(changed);
     }
 
-    /** Sets the id instead of generating one. Consumers use the id as the idempotency key. */
+    /** Sets the id instead of generating one. Consumers use the id as the idempotency key. An id of all zeros means unset. */
     public final S id(UUID id) {
         return with(content.withId(id));
     }

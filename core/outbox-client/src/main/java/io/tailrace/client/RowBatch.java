@@ -1,6 +1,5 @@
 package io.tailrace.client;
 
-import io.tailrace.contract.name.BoundedCache;
 import io.tailrace.contract.name.RowName;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Origin;
@@ -8,7 +7,6 @@ import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.SQLWarning;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -87,11 +85,6 @@ final class RowBatch {
     private static final int MAX_ROWS = 5_000;
 
     private static final long MAX_BYTES = 4L << 20;
-
-    /** The SQLSTATE of the warnings of {@code schedule_command} and {@code declare_schedule}. */
-    private static final String DOUBT = "01T01";
-
-    private static final BoundedCache<String, Boolean> LOGGED = new BoundedCache<>(1_000);
 
     /** @param texts in the order of the statement's aliases */
     record RowValues(List<@Nullable String> texts, Content content) {
@@ -226,22 +219,10 @@ final class RowBatch {
                                 new Written(result.getObject(1, UUID.class), hasOutcome ? result.getString(2) : null));
                     }
                 }
-                logDoubts(statement);
                 from = to;
             }
         }
         return List.copyOf(results);
-    }
-
-    static void logDoubts(PreparedStatement statement) throws SQLException {
-        for (SQLWarning warning = statement.getWarnings(); warning != null; warning = warning.getNextWarning()) {
-            if (DOUBT.equals(warning.getSQLState())) {
-                LOGGED.get(String.valueOf(warning.getMessage()), message -> {
-                    System.getLogger(Commands.class.getName()).log(System.Logger.Level.WARNING, message);
-                    return true;
-                });
-            }
-        }
     }
 
     private int endOfStatement(int from) {

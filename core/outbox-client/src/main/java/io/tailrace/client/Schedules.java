@@ -7,6 +7,7 @@ import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.sql.SQLWarning;
 import java.util.List;
 import java.util.Optional;
 
@@ -15,6 +16,9 @@ import java.util.Optional;
  * lasts until it is removed, and every executor advances it. Thread-safe.
  */
 public final class Schedules {
+
+    /** The SQLSTATE of the warning of {@code declare_schedule}. */
+    private static final String TENANT_ADDED = "01T01";
 
     private final String declareSql;
     private final String removeSql;
@@ -52,7 +56,14 @@ public final class Schedules {
                 statement.setString(i + 1, arguments.get(i).orElse(null));
             }
             try (ResultSet row = statement.executeQuery()) {
-                RowBatch.logDoubts(statement);
+                for (SQLWarning warning = statement.getWarnings();
+                        warning != null;
+                        warning = warning.getNextWarning()) {
+                    if (TENANT_ADDED.equals(warning.getSQLState())) {
+                        System.getLogger(Schedules.class.getName())
+                                .log(System.Logger.Level.WARNING, warning.getMessage());
+                    }
+                }
                 return row.next() && row.getBoolean(1);
             }
         }

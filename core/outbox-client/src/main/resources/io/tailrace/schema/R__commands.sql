@@ -153,7 +153,7 @@ BEGIN
                 max_attempts, tenant_id, user_id, user_roles, correlation_id, causation_id, traceparent)
             SELECT c.command_name, c.ordering_key, coalesce(replace_command.payload, c.payload),
                 CASE WHEN replace_command.payload IS NULL THEN c.payload_binary END, c.content_type, c.headers,
-                coalesce(replace_command.run_at, c.run_at), c.dedup_key,
+                coalesce(nullif(replace_command.run_at, '0001-01-01 00:00:00+00'), c.run_at), c.dedup_key,
                 c.max_attempts, c.tenant_id, c.user_id, c.user_roles, c.correlation_id, c.causation_id, c.traceparent
             FROM ${command} c WHERE c.id = replace_command.id
             RETURNING id INTO new_id;
@@ -359,6 +359,7 @@ $sql$;
 --   REJECTED, IGNORED  with the pending id; that command does not start before the caller's transaction ends
 --   REPLACED           the pending command was cancelled
 --   RUNNING            with the pending id; it still ran after half a second and may not see the caller's changes
+-- Raises an error instead of IGNORED if the pending command has another name.
 -- When a handler schedules its own successor, the running command is completed first. A command whose cancellation was requested
 -- will not run again, so it is cancelled first. 'queue' is 'ignore', except that it inserts behind a running command.
 -- Locks: those of reserve_dedup_key; advisory (commands, pending id), shared; for 'replace' those of take_command.
@@ -373,9 +374,9 @@ CREATE OR REPLACE FUNCTION ${schema}.schedule_command(
 #variable_conflict use_column
 DECLARE
     hidden text[] := ${schema}.hide_plans();
-    wanted uuid := coalesce(schedule_command.id, ${schema}.new_id());
+    wanted uuid := coalesce(nullif(schedule_command.id, '00000000-0000-0000-0000-000000000000'), ${schema}.new_id());
     patience timestamptz := clock_timestamp() + interval '500 milliseconds';
-    free_key text := schedule_command.dedup_key;
+    free_key text := nullif(schedule_command.dedup_key, '');
     stored_key text;
     pair_key text;
     tenant text := concat(schedule_command.tenant_id);
@@ -385,6 +386,9 @@ DECLARE
         THEN substr(free_key, 14) END;
     waiting uuid;
     pending uuid;
+    -- The version of a row that was seen running.
+    running uuid;
+    running_xmin xid;
     replaced boolean := false;
     misses integer := 0;
 BEGIN
@@ -396,7 +400,7 @@ BEGIN
         RETURN;
     END IF;
     -- With both NULL it is a plain INSERT, so one statement can schedule commands with and without a dedup_key in order.
-    IF schedule_command.dedup_key IS NULL AND on_duplicate IS NOT NULL OR on_duplicate NOT IN ('reject', 'ignore', 'replace', 'queue') THEN
+    IF free_key IS NULL AND on_duplicate IS NOT NULL OR on_duplicate NOT IN ('reject', 'ignore', 'replace', 'queue') THEN
         RAISE invalid_parameter_value USING MESSAGE =
             'schedule_command: dedup_key is required, and on_duplicate must be reject, ignore, replace or queue';
     ELSIF on_duplicate = 'queue' AND schedule_command.ordering_key IS NULL THEN
@@ -494,6 +498,10 @@ BEGIN
             -- This transaction holds the row's lock.
             UPDATE ${command} c SET status = 'COMPLETED', completed_at = clock_timestamp() WHERE c.id = pending;
             CONTINUE;
+        ELSIF (CASE WHEN pending = running THEN EXISTS (SELECT FROM ${command} c WHERE c.id = pending AND c.xmin = running_xmin) END) THEN
+            -- The run has stored no outcome yet, although the row may be free: after a timeout, or under JTA, the executor rolls back
+            -- and marks the command as dead in a second transaction. The locks of the branches below would hold that one up.
+            outcome := 'RUNNING';
         ELSIF (CASE WHEN current_setting('transaction_isolation') = 'serializable' AND ${schema}.has_tenant_index()
                 THEN ${schema}.meet_duplicate(stored_key, tenant, schedule_command.command_name, on_duplicate) END) THEN
             replaced := on_duplicate = 'replace';
@@ -516,6 +524,9 @@ BEGIN
             RETURN;
         ELSE
             outcome := 'RUNNING';
+            -- A command that is not due is only locked by another caller, who may roll back.
+            SELECT c.id, c.xmin INTO running, running_xmin FROM ${command} c
+                WHERE c.id = pending AND greatest(c.run_at, c.not_before) <= clock_timestamp();
         END IF;
         IF outcome = 'RUNNING' THEN
             IF clock_timestamp() > patience THEN

@@ -58,13 +58,18 @@ BEGIN
 END
 $sql$;
 
--- Two names may share a key on purpose, but often both have just taken it from one entity. The Java client logs this SQLSTATE.
+-- Raises an error if a request would be dropped for a pending command that does other work. Versions of one name do the same work.
+-- The error is no unique violation, which callers take for a harmless duplicate. It omits the other name, which the caller may not read.
+-- The function keeps its name, because "db check" and "db migrate" of earlier releases require it.
 CREATE OR REPLACE FUNCTION ${schema}.warn_of_other_name(p_pending uuid, p_name text) RETURNS void
     LANGUAGE plpgsql VOLATILE SET search_path = pg_catalog, pg_temp AS $sql$
 BEGIN
-    IF EXISTS (SELECT FROM ${command} c WHERE c.id = p_pending AND c.command_name <> p_name) THEN
-        RAISE WARNING USING ERRCODE = '01T01', MESSAGE = format('schedule_command: %s was not scheduled, because a pending command '
-            'of another name has its dedup_key. If both must run, put the name into the dedup_key.', p_name);
+    IF EXISTS (SELECT FROM ${command} c WHERE c.id = p_pending AND c.command_name <> p_name
+            AND regexp_replace(c.command_name, '[.]v[1-9][0-9]*$', '') <> regexp_replace(p_name, '[.]v[1-9][0-9]*$', '')) THEN
+        RAISE invalid_parameter_value USING
+            MESSAGE = format('schedule_command: %s would never run, because the pending command %s has its dedup_key and another name',
+                p_name, p_pending),
+            HINT = 'Put the command''s name into its dedup_key. If the names share the key on purpose, use the mode reject or replace.';
     END IF;
 END
 $sql$;

@@ -19,7 +19,7 @@ CREATE OR REPLACE FUNCTION ${schema}.emit(
     RETURNS uuid
     LANGUAGE plpgsql VOLATILE SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $sql$
 DECLARE
-    made uuid := coalesce(emit.id, ${schema}.new_id());
+    made uuid := coalesce(nullif(emit.id, '00000000-0000-0000-0000-000000000000'), ${schema}.new_id());
     head text;
     lsn pg_lsn;
     bytes bigint;
@@ -42,6 +42,17 @@ BEGIN
             CASE WHEN length(correlation_id) > 64 THEN 'correlation_id, at most 64' END,
             CASE WHEN length(causation_id) > 64 THEN 'causation_id, at most 64' END,
             CASE WHEN length(traceparent) > 128 THEN 'traceparent, at most 128' END);
+    END IF;
+    -- Zero values count as NULL, as in fill_event.
+    IF event_version = 0 OR '' = ANY (ARRAY[content_type, tenant_id, user_id, user_roles, correlation_id, causation_id, traceparent]) THEN
+        event_version := nullif(event_version, 0);
+        content_type := nullif(content_type, '');
+        tenant_id := nullif(tenant_id, '');
+        user_id := nullif(user_id, '');
+        user_roles := nullif(user_roles, '');
+        correlation_id := nullif(correlation_id, '');
+        causation_id := nullif(causation_id, '');
+        traceparent := nullif(traceparent, '');
     END IF;
     head := 'v1 ' || array_to_string(ARRAY[
             octet_length(${schema_text}::text), 36, octet_length(event_name), length(event_version::text), octet_length(ordering_key),

@@ -58,7 +58,8 @@ $sql$;
 -- * SET search_path is slow. Every function, operator and type MUST be qualified instead, because the caller chooses the path and the
 --   check_ functions run as the owner. NULLIF, IN and BETWEEN would use the caller's operators.
 
--- ORMs list every column and send NULL for unset ones. The triggers replace those with the defaults.
+-- ORMs list every column and send NULL for unset ones, or in Go and .NET the zero value of its type. The triggers replace both with
+-- the defaults. An empty ordering_key stays, because its rows may need their order.
 CREATE OR REPLACE FUNCTION ${schema}.fill_event() RETURNS trigger LANGUAGE plpgsql AS $sql$
 BEGIN
     IF pg_catalog.current_setting('check_function_bodies') OPERATOR(pg_catalog.=) 'off' THEN
@@ -79,10 +80,23 @@ BEGIN
             WHERE name OPERATOR(pg_catalog.=) ANY (pg_catalog.string_to_array(pg_catalog.current_setting('tailrace.watched_events'), ' '))
                 AND pg_catalog.strpos(pg_catalog.current_query(), '/* tailrace-client */') OPERATOR(pg_catalog.=) 0;
     END IF;
-    IF NEW.id IS NOT NULL AND NEW.occurred_at IS NOT NULL AND NEW.payload_binary IS NULL THEN
+    IF NEW.event_version OPERATOR(pg_catalog.=) 0 OR '' OPERATOR(pg_catalog.=) ANY (ARRAY[NEW.content_type,
+            NEW.tenant_id, NEW.user_id, NEW.user_roles, NEW.correlation_id, NEW.causation_id, NEW.traceparent]) THEN
+        NEW.event_version := CASE WHEN NEW.event_version OPERATOR(pg_catalog.<>) 0 THEN NEW.event_version END;
+        NEW.content_type := CASE WHEN NEW.content_type OPERATOR(pg_catalog.<>) '' THEN NEW.content_type END;
+        NEW.tenant_id := CASE WHEN NEW.tenant_id OPERATOR(pg_catalog.<>) '' THEN NEW.tenant_id END;
+        NEW.user_id := CASE WHEN NEW.user_id OPERATOR(pg_catalog.<>) '' THEN NEW.user_id END;
+        NEW.user_roles := CASE WHEN NEW.user_roles OPERATOR(pg_catalog.<>) '' THEN NEW.user_roles END;
+        NEW.correlation_id := CASE WHEN NEW.correlation_id OPERATOR(pg_catalog.<>) '' THEN NEW.correlation_id END;
+        NEW.causation_id := CASE WHEN NEW.causation_id OPERATOR(pg_catalog.<>) '' THEN NEW.causation_id END;
+        NEW.traceparent := CASE WHEN NEW.traceparent OPERATOR(pg_catalog.<>) '' THEN NEW.traceparent END;
+    END IF;
+    IF NEW.id OPERATOR(pg_catalog.<>) '00000000-0000-0000-0000-000000000000' AND NEW.occurred_at IS NOT NULL AND NEW.payload_binary IS NULL THEN
         RETURN NEW;
     END IF;
-    IF NEW.id IS NULL THEN
+    -- A received event keeps its id. Its header counts only under that id, so with another the row would be published as an own event.
+    IF NEW.id IS NULL OR NEW.id OPERATOR(pg_catalog.=) '00000000-0000-0000-0000-000000000000'
+            AND pg_catalog.strpos(pg_catalog.concat(NEW.headers), '"tailrace.received"') OPERATOR(pg_catalog.=) 0 THEN
         NEW.id := ${schema}.new_id();
     END IF;
     IF NEW.occurred_at IS NULL THEN
@@ -114,7 +128,19 @@ BEGIN
             PERFORM ${schema}.refuse_restored_row(TG_RELID);
         END IF;
     END IF;
-    IF NEW.id IS NOT NULL AND NEW.run_at IS NOT NULL AND NEW.created_at IS NOT NULL AND (NEW.payload IS NULL OR NEW.payload_binary IS NULL)
+    IF '' OPERATOR(pg_catalog.=) ANY (ARRAY[NEW.dedup_key, NEW.content_type,
+            NEW.tenant_id, NEW.user_id, NEW.user_roles, NEW.correlation_id, NEW.causation_id, NEW.traceparent]) THEN
+        NEW.dedup_key := CASE WHEN NEW.dedup_key OPERATOR(pg_catalog.<>) '' THEN NEW.dedup_key END;
+        NEW.content_type := CASE WHEN NEW.content_type OPERATOR(pg_catalog.<>) '' THEN NEW.content_type END;
+        NEW.tenant_id := CASE WHEN NEW.tenant_id OPERATOR(pg_catalog.<>) '' THEN NEW.tenant_id END;
+        NEW.user_id := CASE WHEN NEW.user_id OPERATOR(pg_catalog.<>) '' THEN NEW.user_id END;
+        NEW.user_roles := CASE WHEN NEW.user_roles OPERATOR(pg_catalog.<>) '' THEN NEW.user_roles END;
+        NEW.correlation_id := CASE WHEN NEW.correlation_id OPERATOR(pg_catalog.<>) '' THEN NEW.correlation_id END;
+        NEW.causation_id := CASE WHEN NEW.causation_id OPERATOR(pg_catalog.<>) '' THEN NEW.causation_id END;
+        NEW.traceparent := CASE WHEN NEW.traceparent OPERATOR(pg_catalog.<>) '' THEN NEW.traceparent END;
+    END IF;
+    IF NEW.id OPERATOR(pg_catalog.<>) '00000000-0000-0000-0000-000000000000' AND NEW.run_at OPERATOR(pg_catalog.<>) '0001-01-01 00:00:00+00'
+        AND NEW.created_at IS NOT NULL AND (NEW.payload IS NULL OR NEW.payload_binary IS NULL)
         AND NEW.status OPERATOR(pg_catalog.=) 'PENDING' AND (NEW.turn OPERATOR(pg_catalog.|) NEW.attempts) OPERATOR(pg_catalog.=) 0 AND NOT NEW.halts
         AND NEW.place IS NULL AND NEW.claim_token IS NULL AND coalesce(NEW.hold, NEW.last_error, NEW.reason) IS NULL
         AND coalesce(NEW.not_before, NEW.claimed_until, NEW.first_failed_at, NEW.failed_at, NEW.announced_at, NEW.completed_at) IS NULL
@@ -124,10 +150,10 @@ BEGIN
         END IF;
         RETURN NEW;
     END IF;
-    IF NEW.id IS NULL THEN
+    IF NEW.id IS NULL OR NEW.id OPERATOR(pg_catalog.=) '00000000-0000-0000-0000-000000000000' THEN
         NEW.id := ${schema}.new_id();
     END IF;
-    NEW.run_at := coalesce(NEW.run_at, pg_catalog.now());
+    NEW.run_at := CASE WHEN NEW.run_at OPERATOR(pg_catalog.<>) '0001-01-01 00:00:00+00' THEN NEW.run_at ELSE pg_catalog.now() END;
     NEW.status := CASE WHEN NEW.status OPERATOR(pg_catalog.<>) '' THEN NEW.status ELSE 'PENDING' END;
     NEW.turn := coalesce(NEW.turn, 0);
     NEW.attempts := coalesce(NEW.attempts, 0);

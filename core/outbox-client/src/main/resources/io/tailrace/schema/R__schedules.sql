@@ -13,7 +13,7 @@ DECLARE
     d ${schema}.recurring_command;
 BEGIN
     SELECT name, command_name, btrim(regexp_replace(cron, E'\\s+', ' ', 'g')), every,
-            CASE WHEN cron IS NOT NULL THEN coalesce(zone, 'UTC') END,
+            CASE WHEN cron IS NOT NULL THEN coalesce(nullif(zone, ''), 'UTC') END,
             ordering_key, payload, tenant_id, coalesce(missed, 'once'), coalesce(overlap, 'wait')
         INTO d.name, d.command_name, d.cron, d.every, d.zone, d.ordering_key, d.payload, d.tenant_id, d.missed, d.overlap;
     fields := string_to_array(d.cron, ' ');

@@ -27,7 +27,7 @@ class RowLimitsTest {
                 refused(
                         "event_version 2 contradicts",
                         () -> Event.of("sales.order.v1").version(2)),
-                refused("event_version 0", () -> EVENT.version(0)),
+                refused("event_version -1", () -> EVENT.version(-1)),
                 refused("ordering_key has 513 characters, at most 512", () -> EVENT.key("😀".repeat(513))),
                 refused("ordering_key contains a NUL", () -> EVENT.key("a\0b")),
                 refused("payload contains a NUL or an unpaired surrogate", () -> EVENT.json("\"\ud800\"")),

@@ -188,14 +188,24 @@ class TenantScopeTest {
     }
 
     @Test
-    void warnsIfACommandOfAnotherNameTakesThePlace() throws SQLException {
+    void aRequestIsNotDroppedForACommandOfAnotherName() throws SQLException {
         schedule("x", "ignore", "");
-        try (Statement statement = sql.createStatement()) {
-            statement.execute(SCHEDULE.formatted("x", "ignore", ""));
-            assertThat((Throwable) statement.getWarnings()).isNull();
-            statement.execute("SELECT tailrace.schedule_command('mail', 'x', 'ignore')");
-            assertThat((Throwable) statement.getWarnings()).hasMessageContainingAll("mail", "another name");
+        Commands commands = TailraceClient.create().commands();
+        for (OnDuplicate mode : List.of(OnDuplicate.IGNORE, OnDuplicate.QUEUE)) {
+            Command mail = Command.of("mail").key("k").dedup("x", mode).standingAlone();
+            assertThatThrownBy(() -> commands.schedule(sql, mail))
+                    .hasMessageContainingAll("mail would never run", "another name", "name into its dedup_key")
+                    .hasFieldOrPropertyWithValue("SQLState", "22023");
         }
+        String call = "SELECT outcome FROM tailrace.schedule_command('%s', 'x', '%s', ordering_key => 'k')";
+        assertThat(rows(sql, call.formatted("reindex.v2", "queue"))).containsExactly("IGNORED");
+
+        sql.setTransactionIsolation(Connection.TRANSACTION_SERIALIZABLE);
+        assertThatThrownBy(() -> rows(sql, call.formatted("reindex.all", "ignore")))
+                .hasMessageContaining("another name");
+        assertThat(rows(sql, call.formatted("reindex.v2", "ignore"))).containsExactly("IGNORED");
+        assertThat(rows(sql, call.formatted("mail", "reject"))).containsExactly("REJECTED");
+        assertThat(rows(sql, call.formatted("mail", "replace"))).containsExactly("REPLACED");
     }
 
     @Test

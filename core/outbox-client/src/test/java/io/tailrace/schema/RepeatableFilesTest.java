@@ -27,7 +27,7 @@ class RepeatableFilesTest {
             "e4f08848f03b",
             "0162ceeb3f9b",
             "61853cbff7a1",
-            "f19fc051dc42");
+            "dc2460514011");
 
     @Test
     void changedFileRequiresNewRevision() {

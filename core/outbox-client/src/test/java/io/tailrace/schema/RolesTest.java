@@ -37,7 +37,7 @@ class RolesTest {
             Map.entry(
                     "Learn the id of a pending command from its dedup key",
                     List.of(
-                            "SELECT 1 WHERE (SELECT scheduled FROM tailrace.schedule_command('x', 'invoice', 'ignore')) = :id")),
+                            "SELECT 1 WHERE (SELECT scheduled FROM tailrace.schedule_command('a', 'invoice', 'ignore')) = :id")),
             Map.entry(
                     "Read the state of any command by its id, without its payload or error",
                     List.of("SELECT 1 FROM tailrace.command_state(:id) WHERE state = 'WAITING'")),

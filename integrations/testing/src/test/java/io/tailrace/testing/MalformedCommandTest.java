@@ -28,7 +28,7 @@ class MalformedCommandTest {
             Ownership ownership = Ownership.of(new Namespace(stack.namespace()), stack.database());
             Schema.migrate(connection, TableNames.DEFAULT, Scope.ALL, ownership);
             stack.execute("INSERT INTO tailrace.internal_command (command_name, payload, headers)"
-                    + " VALUES ('bill', '{}', '{\"total\": 1}')");
+                    + " VALUES ('bill', '{}', '{\"ce_id\": \"mine\"}')");
             connection.setAutoCommit(false);
             Handlers handlers =
                     Handlers.of(CommandHandler.of("bill", Object.class, (any, command) -> Result.success()));
@@ -39,12 +39,13 @@ class MalformedCommandTest {
     }
 
     @Test
-    void jsonNullIsNotMalformedAndMeansNoHeaders(Stack stack) throws Exception {
+    void nullMeansNoHeaderAndANumberIsItsText(Stack stack) throws Exception {
         try (Connection connection = stack.connect()) {
             Ownership ownership = Ownership.of(new Namespace(stack.namespace()), stack.database());
             Schema.migrate(connection, TableNames.DEFAULT, Scope.ALL, ownership);
-            stack.execute(
-                    "INSERT INTO tailrace.internal_command (command_name, payload, headers) VALUES ('bill', '{}', 'null')");
+            stack.execute("""
+                    INSERT INTO tailrace.internal_command (command_name, payload, headers)
+                    VALUES ('bill', '{}', 'null'), ('bill', '{}', '{"request": null, "total": 1.50}')""");
             connection.setAutoCommit(false);
             List<Map<String, String>> seen = new ArrayList<>();
             Handlers handlers = Handlers.of(CommandHandler.of("bill", Object.class, (any, command) -> {
@@ -53,8 +54,9 @@ class MalformedCommandTest {
             }));
             TailraceTesting testing = TailraceTesting.on(connection, handlers);
 
-            assertThat(testing.run(testing.scheduled().only().id()).reason()).isEmpty();
-            assertThat(seen).containsExactly(Map.of());
+            testing.drainCommands();
+
+            assertThat(seen).containsExactlyInAnyOrder(Map.of(), Map.of("total", "1.50"));
         }
     }
 }

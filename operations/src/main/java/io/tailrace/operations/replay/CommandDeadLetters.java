@@ -338,12 +338,12 @@ final class CommandDeadLetters {
 
     private List<LetterResult> evaluate(List<DeadLetter> letters) {
         Map<UUID, CommandRowStatus> statuses = rows.statuses(letters);
-        Set<String> renamed = rows.renamed(letters);
+        Set<String> validByNow = rows.validByNow(letters);
         return letters.stream()
                 .map(letter -> evaluate(letter, letter.uuid().map(statuses::get).orElse(CommandRowStatus.GONE)))
                 .map(row -> mayBeRequeued(row)
                                 && row.letter().isInvalidRow()
-                                && !renamed.contains(row.letter().letterId())
+                                && !validByNow.contains(row.letter().letterId())
                         ? LetterResult.malformed(row.letter())
                         : row)
                 .toList();

@@ -2,12 +2,12 @@ package io.tailrace.operations.replay;
 
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.name.RowName;
-import io.tailrace.contract.record.Reason;
 import io.tailrace.operations.NamedSql;
 import io.tailrace.operations.OperatorDatabase;
 import io.tailrace.operations.deadletter.DeadLetter;
 import io.tailrace.operations.replay.Replay.NewerCount;
 import io.tailrace.postgres.Sql;
+import io.tailrace.postgres.format.HeadersColumn;
 import java.sql.Array;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -37,6 +37,9 @@ final class DeadCommandReader {
                     THEN 'DEAD_AND_FOLLOWED'
                 ELSE 'DEAD' END
             FROM ${commands} c WHERE c.id = ANY (?)""";
+
+    private static final String SELECT_NAMES_AND_HEADERS =
+            "SELECT id, command_name, left(headers::text, ?) FROM ${commands} WHERE id = ANY (?)";
 
     private static final String PLAIN_KEY =
             "regexp_replace(c.dedup_key, '^(tailrace[.]next:)?(tailrace[.]tenant:[^:]*:)?', '')";
@@ -115,32 +118,35 @@ final class DeadCommandReader {
                         .fill(indexed);
     }
 
-    /** Returns the ids of the dead letters with an invalid name whose rows have a valid one by now. A replay uses that name. */
-    Set<String> renamed(List<DeadLetter> letters) {
-        List<DeadLetter> misnamed = letters.stream()
-                .filter(letter -> letter.reason().equals(Reason.NAME_INVALID.text())
-                        && letter.uuid().isPresent())
+    /**
+     * Returns the ids of the dead letters of invalid rows that are valid by now, because they were corrected or an earlier
+     * release was stricter. A replay runs the row as it is.
+     */
+    Set<String> validByNow(List<DeadLetter> letters) {
+        List<DeadLetter> invalid = letters.stream()
+                .filter(letter -> letter.isInvalidRow() && letter.uuid().isPresent())
                 .toList();
-        if (misnamed.isEmpty()) {
+        if (invalid.isEmpty()) {
             return Set.of();
         }
-        Map<UUID, String> names = database.read(
+        Map<UUID, Boolean> isValid = database.read(
                 "reading commands",
                 connection -> Sql.map(
                         connection,
-                        "SELECT id, command_name FROM %s WHERE id = ANY (?)".formatted(table),
+                        sql.fill(SELECT_NAMES_AND_HEADERS),
                         UUID.class,
-                        row -> row.getString(2),
+                        row -> RowName.command(row.getString(2)).name().isPresent()
+                                && HeadersColumn.parse(row.getString(3))
+                                        .problems()
+                                        .isEmpty(),
+                        HeadersColumn.MAX_CHARS + 1,
                         Sql.array(
                                 connection,
                                 "uuid",
-                                misnamed,
+                                invalid,
                                 letter -> letter.uuid().orElseThrow())));
-        return misnamed.stream()
-                .filter(letter -> RowName.command(
-                                names.getOrDefault(letter.uuid().orElseThrow(), ""))
-                        .name()
-                        .isPresent())
+        return invalid.stream()
+                .filter(letter -> isValid.getOrDefault(letter.uuid().orElseThrow(), false))
                 .map(DeadLetter::letterId)
                 .collect(Collectors.toSet());
     }

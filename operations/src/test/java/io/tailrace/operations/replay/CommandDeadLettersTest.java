@@ -229,9 +229,19 @@ class CommandDeadLettersTest {
     }
 
     @Test
+    void replaysACommandWhoseHeadersAnEarlierReleaseHasRefused() throws Exception {
+        insertCommand(DEAD, "DEAD", null);
+        stack.execute("UPDATE tailrace.internal_command SET headers = '{\"request\": null, \"total\": 1}'");
+        dlq.addMalformed(Topics.COMMANDS, DEAD, "capture");
+
+        assertThat(outcomes(replay(REQUEST))).isEqualTo(Map.of(DEAD, Outcome.REPLAYED));
+    }
+
+    @Test
     void malformedCommandIsRefusedIfDeadAndClearedIfCancelled() throws Exception {
         insertCommand(DEAD, "DEAD", null);
         insertCommand(CANCELLED, "CANCELLED", null);
+        stack.execute("UPDATE tailrace.internal_command SET headers = '[]'");
         dlq.addMalformed(Topics.COMMANDS, DEAD, "handler");
         dlq.addMalformed(Topics.COMMANDS, CANCELLED, "handler");
         assertThat(texts(dryRunThatWritesNothing()))

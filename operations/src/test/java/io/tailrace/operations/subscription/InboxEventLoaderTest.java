@@ -37,8 +37,8 @@ class InboxEventLoaderTest {
         TailraceConfig config = TableFixture.on(stack).config;
         new DeadLetterFixture(config).writeRaw(TableFixture.id(1), "{\"card\": 0}", "t-0815");
         stack.execute(INSERT.formatted(TableFixture.id(1), "{}"));
-        stack.execute(INSERT.formatted(TableFixture.id(2), "{\"colour\": \"blue\"}"));
-        stack.execute(INSERT.formatted(TableFixture.id(3), "{\"colour\": 3}"));
+        stack.execute(INSERT.formatted(TableFixture.id(2), "{\"colour\": \"blue\", \"size\": 3, \"shape\": null}"));
+        stack.execute(INSERT.formatted(TableFixture.id(3), "{\"colour\": [3]}"));
         stack.execute(INSERT.formatted(TableFixture.id(4), "{}"));
         stack.execute(INSERT.formatted(TableFixture.id(4), "{}"));
 
@@ -49,6 +49,7 @@ class InboxEventLoaderTest {
         assertThat(rebuilt.payload()).isEqualTo(Bytes.utf8("{ \"card\": 1 }"));
         assertThat(rebuilt.headers().origin()).isEqualTo(new Origin("t", "u", "r", "co", "ca", "tr"));
         assertThat(rebuilt.headers().text("colour")).contains("blue");
+        assertThat(rebuilt.headers().text("size")).contains("3");
         Map.of(
                         HeaderName.CE_SOURCE, config.ceSource(),
                         HeaderName.CE_TIME, "2026-01-31T12:00:00.123Z",

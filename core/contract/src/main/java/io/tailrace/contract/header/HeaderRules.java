@@ -24,19 +24,19 @@ public final class HeaderRules {
     /**
      * Takes the next member, and returns its problem if it has one.
      *
-     * @param text null if the value is not a string
+     * @param text null if the value is an object or an array
      */
     public Optional<String> add(String name, @Nullable String text) {
         String displayName = name.length() <= 64 ? name : name.substring(0, 64) + "…";
         if (text == null) {
-            return Optional.of("header '" + displayName + "' is not a string");
+            return Optional.of("header '" + displayName + "' is an object or an array");
         } else if (name.isEmpty()) {
             return Optional.of("a header has no name");
         } else if (HeaderName.isReserved(name)) {
             return Optional.of("header name '" + displayName
                     + "' is reserved: Tailrace writes it. Use the row's column for that value, or another name");
-        } else if (!isWellFormed(name) || !isWellFormed(text)) {
-            return Optional.of("header '" + displayName + "' is not well-formed text");
+        } else if (!isWellFormed(name)) {
+            return Optional.of("header name '" + displayName + "' is not well-formed text");
         } else if (valid.containsKey(name)) {
             return Optional.of("header '" + displayName + "' is given twice");
         }

@@ -9,14 +9,16 @@ import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.Bytes;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The content of a row's {@code headers} column, which is a JSON object with string values. The engine, the executors
- * and the operations all read the column here, so a row has the same headers whether it comes from the WAL or from its
- * table.
+ * The content of a row's {@code headers} column, which is a JSON object. A member that is null is left out, and a number
+ * or boolean counts as its text. The engine, the executors and the operations all read the column here, so a row has the
+ * same headers whether it comes from the WAL or from its table.
  *
  * <p>The column is not parsed in SQL. PostgreSQL stores JSON that its own functions reject, such as an escaped NUL, and
  * its error message would quote the value.
@@ -31,7 +33,9 @@ public record HeadersColumn(Map<String, Bytes> valid, List<String> problems, boo
     private static final JsonFactory JSON = new JsonFactory();
 
     /** A longer text is too large even if every character is escaped. */
-    private static final int MAX_CHARS = 8 * HeaderRules.MAX_BYTES;
+    public static final int MAX_CHARS = 8 * HeaderRules.MAX_BYTES;
+
+    private static final Pattern UNPAIRED_SURROGATE = Pattern.compile("\\p{Cs}");
 
     private static final HeadersColumn NONE = new HeadersColumn(Map.of(), List.of(), true);
 
@@ -52,8 +56,7 @@ public record HeadersColumn(Map<String, Bytes> valid, List<String> problems, boo
             // Some ORMs write an unset JSON field as JSON null.
             return first == JsonToken.VALUE_NULL ? NONE : refused(HeaderRules.NOT_AN_OBJECT);
         } catch (IOException e) {
-            // The exception's message would quote row data.
-            problems.add("headers cannot be read: " + e.getClass().getSimpleName());
+            problems.add(unreadable(e));
             return new HeadersColumn(Map.of(), problems, false);
         }
     }
@@ -64,16 +67,16 @@ public record HeadersColumn(Map<String, Bytes> valid, List<String> problems, boo
     }
 
     /**
-     * Returns every string member whose name is the application's to choose, however large. Use it to show a row or to
+     * Returns every text whose name is the application's to choose, however large. Use it to show a row or to
      * find its secrets, and never to send it. Of a text that cannot be read, it returns the members before the error.
      */
     public static Headers everyString(@Nullable String json) {
         Headers.Builder headers = Headers.builder();
         try (JsonParser parser = JSON.createParser(json == null ? "" : json)) {
             boolean isObject = parser.nextToken() == JsonToken.START_OBJECT;
-            while (isObject && parser.nextToken() == JsonToken.FIELD_NAME) {
+            while (isObject && nextMember(parser)) {
                 String name = parser.currentName();
-                String text = readString(parser);
+                String text = readText(parser);
                 if (text != null && !name.isEmpty() && !HeaderName.isReserved(name)) {
                     headers.add(name, Bytes.utf8(text));
                 }
@@ -84,11 +87,45 @@ public record HeadersColumn(Map<String, Bytes> valid, List<String> problems, boo
         }
     }
 
+    /**
+     * Returns all members, whatever their names and sizes.
+     *
+     * @throws IllegalArgumentException if the text is not an object, or a member is an object or an array
+     */
+    public static Map<String, String> asMap(@Nullable String json) {
+        if (json == null) {
+            return Map.of();
+        }
+        Map<String, String> members = new HashMap<>();
+        try (JsonParser parser = JSON.createParser(json)) {
+            JsonToken first = parser.nextToken();
+            if (first != JsonToken.START_OBJECT && first != JsonToken.VALUE_NULL) {
+                throw new IllegalArgumentException(HeaderRules.NOT_AN_OBJECT);
+            }
+            while (nextMember(parser)) {
+                String name = parser.currentName();
+                String text = readText(parser);
+                if (text == null) {
+                    throw new IllegalArgumentException("a header is an object or an array");
+                }
+                members.put(name, text);
+            }
+            return Map.copyOf(members);
+        } catch (IOException e) {
+            throw new IllegalArgumentException(unreadable(e));
+        }
+    }
+
     /** Returns the valid members as the headers of a record. */
     public Headers toHeaders() {
         Headers.Builder headers = Headers.builder();
         valid.forEach(headers::add);
         return headers.build();
+    }
+
+    /** The exception's message would quote row data. */
+    private static String unreadable(IOException e) {
+        return "headers cannot be read: " + e.getClass().getSimpleName();
     }
 
     private static HeadersColumn refused(String problem) {
@@ -97,17 +134,32 @@ public record HeadersColumn(Map<String, Bytes> valid, List<String> problems, boo
 
     private static Map<String, Bytes> readMembers(JsonParser parser, List<String> problems) throws IOException {
         HeaderRules rules = new HeaderRules();
-        while (!rules.isTooLarge() && parser.nextToken() == JsonToken.FIELD_NAME) {
+        while (!rules.isTooLarge() && nextMember(parser)) {
             String name = parser.currentName();
-            rules.add(name, readString(parser)).ifPresent(problems::add);
+            rules.add(name, readText(parser)).ifPresent(problems::add);
         }
         return rules.valid();
     }
 
-    /** Reads the next value, and returns null if it is no string. */
-    private static @Nullable String readString(JsonParser parser) throws IOException {
-        String text = parser.nextToken() == JsonToken.VALUE_STRING ? parser.getText() : null;
-        parser.skipChildren();
-        return text;
+    /** Moves to the value of the next member that is not null. Returns false at the end of the object. */
+    private static boolean nextMember(JsonParser parser) throws IOException {
+        while (parser.nextToken() == JsonToken.FIELD_NAME) {
+            if (parser.nextToken() != JsonToken.VALUE_NULL) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /**
+     * Returns null for an object or an array. A text that was cut within an emoji ends in an unpaired surrogate, which
+     * UTF-8 cannot encode, so that becomes the replacement character.
+     */
+    private static @Nullable String readText(JsonParser parser) throws IOException {
+        if (parser.currentToken().isStructStart()) {
+            parser.skipChildren();
+            return null;
+        }
+        return UNPAIRED_SURROGATE.matcher(parser.getText()).replaceAll("\uFFFD");
     }
 }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.contract.header.HeaderRules;
 import io.tailrace.contract.record.Bytes;
+import io.tailrace.contract.redact.SecretPaths;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -29,8 +30,7 @@ class HeadersColumnTest {
     private static final List<String> ENDINGS =
             List.of("", "\0", "\\\"\n", "\ud83d\ude00", "x".repeat(5_000), "ü".repeat(3_000));
 
-    private static final List<String> NO_STRINGS =
-            List.of("1", "null", "true", "[\"s3cret\"]", "{\"b\":\"s3cret\",\"c\":[{}]}", "\"s3cret\\udc00\"");
+    private static final List<String> NO_SCALARS = List.of("[\"s3cret\"]", "{\"b\":\"s3cret\",\"c\":[{}]}");
 
     /** A column together with the result that its members call for. */
     private record Sample(String json, Map<String, Bytes> valid, int problems) {}
@@ -68,6 +68,32 @@ class HeadersColumnTest {
         for (String json : List.of("[]", "1", "\"a\"", "false")) {
             assertThat(HeadersColumn.parse(json).problems()).as(json).containsExactly(HeaderRules.NOT_AN_OBJECT);
         }
+    }
+
+    @Test
+    void nullIsLeftOutAndAScalarIsItsTextAsWritten() {
+        String json = """
+                {"n": null, "traceparent": null, "n": 1.50, "e": -1E400, "zero": -0, "no": false,
+                 "cut": "\\ude00a\\ud83d\\ude00\\ud83d"}""";
+
+        HeadersColumn column = HeadersColumn.parse(json);
+
+        assertThat(column.problems()).isEmpty();
+        assertThat(column.valid().entrySet())
+                .map(header -> header.getKey() + "=" + header.getValue().utf8())
+                .containsExactly("n=1.50", "e=-1E400", "zero=-0", "no=false", "cut=\ufffda\ud83d\ude00\ufffd");
+        assertThat(HeadersColumn.everyString(json).entries())
+                .isEqualTo(column.toHeaders().entries());
+    }
+
+    @Test
+    void aSecretNumberIsMaskedAndScrubbed() {
+        SecretPaths secrets = SecretPaths.of(List.of("headers.*"));
+        String json = "{\"pin\": 47110815, \"none\": null}";
+
+        assertThat(secrets.mask(null, null, HeadersColumn.everyString(json)).apply("pin 47110815 is wrong"))
+                .doesNotContain("47110815");
+        assertThat(secrets.redactHeaders(json)).contains("{\"pin\": \"\", \"none\": null}");
     }
 
     @Test
@@ -111,7 +137,7 @@ class HeadersColumnTest {
             boolean hasBadValue = random.nextInt(8) == 0;
             String name = pick(random, hasBadName ? BAD_NAMES : NAMES);
             String value = SECRET + left + pick(random, ENDINGS);
-            json.add(escaped(name) + ":" + (hasBadValue ? pick(random, NO_STRINGS) : quoted(value)));
+            json.add(escaped(name) + ":" + (hasBadValue ? pick(random, NO_SCALARS) : quoted(value)));
             if (bytes > HeaderRules.MAX_BYTES) {
                 continue; // The rest is not read.
             }

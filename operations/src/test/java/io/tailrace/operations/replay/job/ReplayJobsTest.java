@@ -268,13 +268,14 @@ class ReplayJobsTest {
     }
 
     @Test
-    void previewCountsOutcomesAndFixesTheSelection() throws Exception {
+    void previewCountsOutcomesAndFixesTheSelection(Stack stack) throws Exception {
         for (int n = 1; n <= 4; n++) {
             tables.insertCommand(n, "DEAD", null, "now()");
             tables.setPlace(n, "k", n * 10);
         }
         tables.insertCommand(9, "COMPLETED", "1 second", "now()");
         tables.setPlace(9, "k", 25);
+        stack.execute("UPDATE tailrace.internal_command SET headers = '[]' WHERE id = '" + id(1) + "'");
         dlq.addMalformed(COMMANDS, id(1), "capture");
         List.of(2, 3, 4).forEach(n -> dlq.addAt(COMMANDS, id(n), tables.config.ceSource(), n, "{}"));
 

@@ -42,7 +42,7 @@ class SecondWaysTest {
 
     private static final String BILLING = BillingHandler.BILLING;
     private static final Duration TIMEOUT = Duration.ofSeconds(90);
-    private static final String BAD_HEADERS = "{\"total\": 1}";
+    private static final String BAD_HEADERS = "{\"total\": [1]}";
     private static final Handlers HANDLERS = Handlers.of(new EffectHandler()).toBuilder()
             .add(new BillingHandler())
             .build();

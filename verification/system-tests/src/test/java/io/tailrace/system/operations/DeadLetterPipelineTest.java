@@ -127,7 +127,7 @@ class DeadLetterPipelineTest {
                 insertWithOnDead(EffectHandler.NAME, "{\"n\":1,\"unless\":\"never\"}", ""), "retries-exhausted",
                 insertWithOnDead(EffectHandler.NAME, "{\"n\":1,\"rejectUnless\":\"never\"}", ""), "rejected",
                 insertWithOnDead(EffectHandler.NAME, "\"no job\"", ""), "payload-unreadable",
-                insertWithOnDead(EffectHandler.NAME, "{}", ", \"half\": \"\\ud800\""), "malformed",
+                insertWithOnDead(EffectHandler.NAME, "{}", ", \"list\": [\"\\ud800\"]"), "malformed",
                 insertWithOnDead(EffectHandler.NAME, large, ""), "too-large",
                 insertWithOnDead("audit.write", "{}", ""), "handler-missing",
                 insertWithOnDead("email:send", "{}", ""), "name-invalid");
