@@ -110,8 +110,9 @@
 
     <!-- For tests and benchmarks only -->
     <hibernate.version>6.6.59.Final</hibernate.version>
-    <!-- 3.20 needs Java 21. -->
     <jakarta-transaction.version>2.0.1</jakarta-transaction.version>
+    <jdbi.version>3.55.0</jdbi.version>
+    <!-- 3.20 needs Java 21. -->
     <jooq.version>3.19.40</jooq.version>
     <db-scheduler.version>16.7.1</db-scheduler.version>
 
@@ -865,6 +866,7 @@
               <include>verification/linter/src/*/java/**/*.java</include>
               <include>verification/class-path/src/*/java/**/*.java</include>
               <include>verification/quarkus/src/*/java/**/*.java</include>
+              <include>verification/micronaut/src/*/java/**/*.java</include>
             </includes>
             <palantirJavaFormat>
               <version>${palantir-java-format.version}</version>

@@ -5,6 +5,7 @@ import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.config.WebhookSettings;
 import io.tailrace.executor.endpoint.Endpoints;
 import io.tailrace.executor.handler.Handlers;
+import io.tailrace.executor.handler.SeparateTransactions;
 import io.tailrace.executor.inbound.Receiver;
 import io.tailrace.executor.payload.RoundTrip;
 import io.tailrace.executor.webhook.AddressGuard;
@@ -38,7 +39,7 @@ public final class ExecutorChecks {
         return AddressGuard.warnings(config);
     }
 
-    /** Refuses handlers that would never be called or could read no payload, and settings that no handler has completed. */
+    /** Refuses handlers that would never be called, could read no payload or would write twice, and settings that no handler has completed. */
     static void requireConfigured(TailraceConfig config, Handlers handlers) {
         List<String> configured = config.subscriptionNames();
         List<String> unknown = handlers.events().subscriptions().stream()
@@ -50,6 +51,7 @@ public final class ExecutorChecks {
                 .toList();
         List<String> problems = new ArrayList<>(unknown);
         problems.addAll(RoundTrip.problems(handlers));
+        SeparateTransactions.problem(handlers).ifPresent(problems::add);
         config.incomplete().forEach(problem -> problems.add(problem.toString()));
         if (!problems.isEmpty()) {
             throw new StartRefused(problems);

@@ -30,7 +30,6 @@ import io.tailrace.executor.consumer.PeerDiscovery;
 import io.tailrace.executor.endpoint.Endpoints;
 import io.tailrace.executor.handler.ExternalHandler;
 import io.tailrace.executor.handler.Handlers;
-import io.tailrace.executor.handler.SeparateTransactions;
 import io.tailrace.executor.inbound.Receiver;
 import io.tailrace.executor.metrics.EndpointMetrics;
 import io.tailrace.executor.metrics.HandlerMetrics;
@@ -210,7 +209,6 @@ public final class ExecutorPart implements Part {
                         EndpointMetrics.register(registry, config.source().name(), each));
         ExecutorChecks.requireConfigured(config, handlers);
         ExecutorChecks.warnings(config).forEach(warning -> LOG.warn("The webhook {}", warning));
-        SeparateTransactions.warning(handlers).ifPresent(LOG::warn);
         DeclaredSchedules.requireStorable(config, handlers);
         receiver = Receiver.of(config, () -> routes, registry, clock).map(workers::closeOnStop);
         PeerDiscovery peers = new PeerDiscovery(config, handlers, workers.metrics);

@@ -14,7 +14,9 @@ import io.tailrace.contract.redact.Secrets;
 import io.tailrace.executor.claim.ClaimRequest;
 import io.tailrace.executor.claim.EventContent;
 import io.tailrace.executor.handler.Handlers;
+import io.tailrace.executor.handler.SeparateTransactions;
 import io.tailrace.executor.handler.Transactions;
+import io.tailrace.executor.jdbc.JoiningDataSource;
 import io.tailrace.executor.limit.LimitRules;
 import io.tailrace.executor.metrics.HandlerMetrics;
 import io.tailrace.executor.pause.PauseTable;
@@ -116,7 +118,8 @@ public final class FastPath implements AutoCloseable {
      * @param subscription the subscription's name
      * @param handlers must include a handler for the subscription
      * @param clock the local clock
-     * @throws IllegalArgumentException if the subscription is not configured, has a webhook or has no handler
+     * @throws IllegalArgumentException if the subscription is not configured, has a webhook or has no handler, or if a
+     *     handler could write outside the event's transaction
      */
     public FastPath(
             TailraceConfig configured, String subscription, Handlers handlers, MeterRegistry registry, Clock clock) {
@@ -137,6 +140,7 @@ public final class FastPath implements AutoCloseable {
                     "no handler is registered for subscription '%s', only for %s; add an EventHandler for it"
                             .formatted(subscription, handlers.events().subscriptions()));
         }
+        requireOneTransaction(handlers);
 
         this.ceSource = config.ceSource();
         this.metrics = new HandlerMetrics(registry, config.source().name(), subscription);
@@ -148,6 +152,17 @@ public final class FastPath implements AutoCloseable {
         Channel channel = Channel.of(config, new ChannelHandlers(subscription, handlers), clock, () -> 0.5);
         HandlerInvoker invoker = new HandlerInvoker(channel, watchdog, metrics::recordDuration);
         this.runner = new SingleRowRunner(channel, invoker, Connection::commit);
+    }
+
+    private static void requireOneTransaction(Handlers handlers) {
+        SeparateTransactions.problem(handlers).ifPresent(problem -> {
+            throw new IllegalArgumentException(problem);
+        });
+        if (handlers.transactions().orElse(null) instanceof JoiningDataSource) {
+            throw new IllegalArgumentException(
+                    "the fast path cannot run handlers under a JoiningDataSource, because a library"
+                            + " may hold the caller's connection on the same thread, and would write there; leave the events to the subscription");
+        }
     }
 
     /**

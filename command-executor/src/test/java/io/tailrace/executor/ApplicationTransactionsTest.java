@@ -173,6 +173,33 @@ class ApplicationTransactionsTest {
     }
 
     @Test
+    void silentRollbackUsesAnAttemptAndKeepsTheOrder(Stack stack) throws Exception {
+        try (ExecutorFixture fixture = ExecutorFixture.open(stack)) {
+            ThreadLocal<Boolean> rollbackOnly = ThreadLocal.withInitial(() -> false);
+            Handlers handlers = Handlers.builder()
+                    .transactions(pool -> new SilentTransaction(pool.getConnection(), rollbackOnly))
+                    .add(EffectHandlers.handler("bill", command -> {
+                        rollbackOnly.set(command.attempt() == 1);
+                        return Result.success();
+                    }))
+                    .add(EffectHandlers.succeeding("ship"))
+                    .build();
+            UUID first = fixture.sendDue("bill", "o-1");
+            UUID second = fixture.sendDue("ship", "o-1");
+            fixture.executor(fixture.config, new SimpleMeterRegistry(), handlers);
+            fixture.awaitAllCommitted();
+
+            assertThat(fixture.row(second)).containsEntry("status", "PENDING");
+            assertThat(fixture.row(first)).containsEntry("status", "PENDING").containsEntry("attempts", "1");
+            assertThat(fixture.row(first).get("last_error")).contains("has returned without committing");
+
+            fixture.dispatch(fixture.replyRecordsTo(first, 1).get(0));
+            fixture.awaitStatus(first, "COMPLETED");
+            assertThat(fixture.effects(first)).isOne();
+        }
+    }
+
+    @Test
     @Tag("long")
     void stalePlanUsesAttemptAndReplacesManagedConnection(Stack stack) throws Exception {
         try (SessionFactory sessions = sessionFactory();
@@ -282,6 +309,29 @@ class ApplicationTransactionsTest {
                 .setProperty("hibernate.boot.allow_jdbc_metadata_access", "false")
                 .setProperty("hibernate.current_session_context_class", "managed")
                 .buildSessionFactory();
+    }
+
+    /** Breaks the rule that a commit throws if it rolls back. */
+    private record SilentTransaction(Connection connection, ThreadLocal<Boolean> rollbackOnly)
+            implements Transactions.Transaction {
+
+        @Override
+        public void flush() {}
+
+        @Override
+        public void commit() throws SQLException {
+            if (rollbackOnly.get()) {
+                connection.rollback();
+            } else {
+                connection.commit();
+            }
+        }
+
+        @Override
+        public void close() throws SQLException {
+            rollbackOnly.remove();
+            connection.close();
+        }
     }
 
     /** Binds a Hibernate session to the worker's thread. */

@@ -186,7 +186,7 @@ public abstract sealed class RowTable permits CommandTable, InboxTable {
     private static boolean hasCommitted(Connection connection, Claim claim, SQLException error) {
         try {
             connection.rollback();
-            return Sql.isTrue(connection, "SELECT pg_xact_status(?::text::xid8) = 'committed'", claim.xid());
+            return Commits.hasCommitted(connection, claim.xid());
         } catch (SQLException unknown) {
             error.addSuppressed(unknown);
             return false;

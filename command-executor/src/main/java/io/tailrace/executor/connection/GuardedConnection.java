@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * <p>A handler can bypass the checks through the driver's classes. Completion then finds the claim lost, but writes
  * already committed are repeated by the next attempt. Not thread-safe; call {@link #close} on the handler's thread.
  */
-public final class GuardedConnection implements AutoCloseable {
+final class GuardedConnection implements AutoCloseable {
 
     private static final Set<String> FORBIDDEN_METHODS = Set.of(
             "commit",
@@ -48,16 +48,39 @@ public final class GuardedConnection implements AutoCloseable {
     /** SQL that has passed the check. Handlers send the same few statements again and again. */
     private static final Set<String> ALLOWED = ConcurrentHashMap.newKeySet();
 
+    private final Guard guard;
     private final Connection handlerConnection;
+    private final StatementListener listener;
     private volatile boolean invalidated;
 
-    /** Guards a connection that is in a transaction. */
-    public GuardedConnection(Connection delegate) {
-        this.handlerConnection = proxy(Connection.class, new Guard(delegate));
+    /** Is told before a call that may send a statement. */
+    @FunctionalInterface
+    interface StatementListener {
+        void beforeStatement() throws SQLException;
     }
 
-    public Connection handlerConnection() {
+    /**
+     * Guards a connection that is in a transaction.
+     *
+     * @param front a proxy that passes calls to {@link #invoke}, and which the handler gets instead of the guard's own
+     */
+    GuardedConnection(Connection delegate, @Nullable Connection front, StatementListener listener) {
+        this.guard = new Guard(delegate);
+        this.handlerConnection = front == null ? proxy(Connection.class, guard) : front;
+        this.listener = listener;
+    }
+
+    Connection handlerConnection() {
         return handlerConnection;
+    }
+
+    @Nullable
+    Object invoke(Object front, Method method, Object @Nullable [] arguments) throws Throwable {
+        return guard.invoke(front, method, arguments);
+    }
+
+    boolean isClosed() {
+        return invalidated;
     }
 
     /** Invalidates the proxy and its statements, so that a retained reference cannot affect the next row's transaction. */
@@ -66,7 +89,7 @@ public final class GuardedConnection implements AutoCloseable {
         invalidated = true;
     }
 
-    private static <T> T proxy(Class<T> type, InvocationHandler handler) {
+    static <T> T proxy(Class<T> type, InvocationHandler handler) {
         return type.cast(
                 Proxy.newProxyInstance(GuardedConnection.class.getClassLoader(), new Class<?>[] {type}, handler));
     }
@@ -87,7 +110,7 @@ public final class GuardedConnection implements AutoCloseable {
                 return invokeObjectMethod(proxy, name, arguments);
             }
             if (invalidated) {
-                throw new SQLException("this connection cannot be used after its handler has returned", "08003");
+                return invokeInvalidated(name);
             }
             if (delegate instanceof Connection) {
                 checkMethod(name, arguments);
@@ -98,11 +121,28 @@ public final class GuardedConnection implements AutoCloseable {
             if (arguments != null && arguments.length > 0 && arguments[0] instanceof String sql && takesSql(name)) {
                 checkSql(sql);
             }
+            if (name.equals("unwrap") && arguments != null && ((Class<?>) arguments[0]).isInstance(proxy)) {
+                return proxy;
+            }
+            // The driver's own objects send statements that the guard does not see.
+            if (takesSql(name) || name.equals("setSavepoint") || name.equals("rollback") || name.equals("unwrap")) {
+                listener.beforeStatement();
+            }
             try {
                 return wrapResult(method.invoke(delegate, arguments));
             } catch (InvocationTargetException e) {
                 throw e.getCause() == null ? e : e.getCause();
             }
+        }
+
+        private static @Nullable Object invokeInvalidated(String method) throws SQLException {
+            return switch (method) {
+                case "close" -> null;
+                case "isClosed" -> true;
+                default ->
+                    throw new SQLException(
+                            "this connection cannot be used after its handler has returned, or has closed it", "08003");
+            };
         }
 
         private @Nullable Object wrapResult(@Nullable Object result) {

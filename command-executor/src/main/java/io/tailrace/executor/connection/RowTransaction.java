@@ -26,18 +26,27 @@ public final class RowTransaction implements AutoCloseable {
     private final Connection connection;
     private final Transactions.@Nullable Transaction managed;
     private final boolean releasesRows;
+
+    /** Where to ask for the outcome of a commit; null if the manager reports it. */
+    private final @Nullable DataSource witness;
+
     private @Nullable String notReleased;
     private boolean isClosed;
 
-    private RowTransaction(Connection connection, Transactions.@Nullable Transaction managed, boolean releasesRows) {
+    private RowTransaction(
+            Connection connection,
+            Transactions.@Nullable Transaction managed,
+            boolean releasesRows,
+            @Nullable DataSource witness) {
         this.connection = connection;
         this.managed = managed;
         this.releasesRows = releasesRows;
+        this.witness = witness;
     }
 
     /** @param connection has autocommit off; {@link #close} closes it */
     public static RowTransaction on(Connection connection) {
-        return new RowTransaction(connection, null, false);
+        return new RowTransaction(connection, null, false, null);
     }
 
     /**
@@ -54,7 +63,8 @@ public final class RowTransaction implements AutoCloseable {
                 throw new SQLException(
                         manager.getClass().getName() + " must turn autocommit off when it begins a transaction");
             }
-            return new RowTransaction(managed.connection(), managed, releasesRows);
+            return new RowTransaction(
+                    managed.connection(), managed, releasesRows, manager.reportsRollbacks() ? null : pool);
         } catch (Throwable e) {
             if (managed != null) {
                 quietly(managed);
@@ -110,8 +120,12 @@ public final class RowTransaction implements AutoCloseable {
         return managed != null && (!releasesRows || notReleased != null);
     }
 
-    /** Commits, and throws unless the synchronous standbys have confirmed that. */
-    public void commit() throws SQLException {
+    /**
+     * Commits, and throws unless that has happened and the synchronous standbys have confirmed it.
+     *
+     * @param xid the transaction's id, as its claim has read it
+     */
+    public void commit(long xid) throws SQLException {
         if (managed == null) {
             Commits.commit(connection);
             return;
@@ -125,6 +139,20 @@ public final class RowTransaction implements AutoCloseable {
         } catch (Throwable e) {
             // A callback of the application may throw an Error, or an undeclared checked exception.
             throw asSqlException(e);
+        }
+        // Otherwise the row's offset would advance, and the next row of its key would run, while the row is pending.
+        if (witness != null && !hasCommitted(witness, xid)) {
+            throw new SQLException(managed.getClass().getName() + ".commit() has returned without committing;"
+                    + " the likely cause is that the handler has marked its transaction as rollback-only");
+        }
+    }
+
+    private static boolean hasCommitted(DataSource witness, long xid) throws SQLException {
+        try (Connection other = witness.getConnection()) {
+            return Commits.hasCommitted(other, xid);
+        } catch (SQLException e) {
+            throw new SQLException(
+                    "the outcome of a commit cannot be read: " + e.getMessage(), Commits.RESOLUTION_UNKNOWN, e);
         }
     }
 

@@ -1,11 +1,12 @@
 package io.tailrace.executor.handler;
 
+import java.lang.annotation.Annotation;
 import java.lang.reflect.AnnotatedElement;
 import java.lang.reflect.Method;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -14,14 +15,18 @@ import org.jspecify.annotations.Nullable;
  * commits apart from the row, so its writes can happen twice. For Tailrace's own modules.
  *
  * <p>It goes by the annotation's name, because Jakarta, Spring, Micronaut and Guice each have their own. It looks at all
- * superclasses, because a framework passes a proxy that extends the application's class without its annotations.
+ * supertypes, because a framework passes a proxy that extends the application's class without its annotations.
  */
 public final class SeparateTransactions {
 
+    /** Jakarta calls the propagation {@code value}. */
+    private static final Pattern WITHOUT_WRITING_TRANSACTION =
+            Pattern.compile("readOnly=true|(value|propagation)=(NEVER|NOT_SUPPORTED|SUPPORTS)");
+
     private SeparateTransactions() {}
 
-    /** Returns one warning that names all such handlers, if there are any. */
-    public static Optional<String> warning(Handlers handlers) {
+    /** Returns the reason to refuse these handlers, if there are such. */
+    public static Optional<String> problem(Handlers handlers) {
         if (handlers.transactions().isPresent()) {
             return Optional.empty();
         }
@@ -35,10 +40,10 @@ public final class SeparateTransactions {
         return methods.isEmpty()
                 ? Optional.empty()
                 : Optional.of(
-                        "These handlers are @Transactional, but Tailrace has not been given the transaction manager: "
-                                + String.join(", ", methods)
-                                + ". Their writes commit separately from the row, and happen again after a failure or a crash. Pass the"
-                                + " manager to Handlers.builder().transactions(…), as docs/use/java.md explains");
+                        "these handlers are @Transactional, so their writes would commit separately from the row, and happen"
+                                + " again after a failure or a crash: " + String.join(", ", methods)
+                                + ". Pass a JoiningDataSource, or JtaTransactions, to Handlers.builder().transactions(…), as"
+                                + " docs/use/java.md explains. A handler that needs a transaction of its own must be external");
     }
 
     private static Optional<String> transactionalMethod(Object handler) {
@@ -53,24 +58,53 @@ public final class SeparateTransactions {
     }
 
     private static Optional<String> transactionalMethod(Class<?> owner, String name, Class<?> @Nullable [] parameters) {
-        List<Class<?>> classes = Stream.<Class<?>>iterate(owner, Objects::nonNull, Class::getSuperclass)
-                .toList();
+        List<Class<?>> classes = typesOf(owner).toList();
         List<Method> methods = classes.stream()
                 .flatMap(type -> Stream.of(type.getDeclaredMethods()))
                 .filter(method -> method.getName().equals(name))
                 .filter(method -> parameters == null || Arrays.equals(method.getParameterTypes(), parameters))
                 .toList();
-        // The application has written the last of them, and a proxy any before it.
-        Class<?> written =
-                methods.isEmpty() ? owner : methods.get(methods.size() - 1).getDeclaringClass();
-        return Stream.concat(classes.stream(), methods.stream()).anyMatch(SeparateTransactions::isTransactional)
-                ? Optional.of(written.getName() + "." + name)
-                : Optional.empty();
+        // The application has written the last class's method, and a proxy any before it.
+        Class<?> written = methods.stream()
+                .<Class<?>>map(Method::getDeclaringClass)
+                .filter(type -> !type.isInterface())
+                .reduce((earlier, later) -> later)
+                .orElse(owner);
+        // The nearest annotation decides.
+        return Stream.<AnnotatedElement>concat(methods.stream(), classes.stream())
+                .flatMap(SeparateTransactions::transactionalOn)
+                .findFirst()
+                .filter(SeparateTransactions::beginsWritingTransaction)
+                .map(any -> written.getName() + "." + name);
     }
 
-    private static boolean isTransactional(AnnotatedElement element) {
-        return Stream.of(element.getDeclaredAnnotations())
-                .anyMatch(annotation ->
-                        annotation.annotationType().getSimpleName().equals("Transactional"));
+    private static Stream<Class<?>> typesOf(Class<?> type) {
+        Stream<Class<?>> parents =
+                Stream.concat(Stream.<Class<?>>ofNullable(type.getSuperclass()), Stream.of(type.getInterfaces()));
+        return Stream.concat(Stream.of(type), parents.flatMap(SeparateTransactions::typesOf));
+    }
+
+    /** An annotation of the application, such as a stereotype, may carry it. */
+    private static Stream<Annotation> transactionalOn(AnnotatedElement element) {
+        Annotation[] direct = element.getDeclaredAnnotations();
+        Stream<Annotation> carried = Stream.of(direct)
+                .flatMap(each -> Stream.of(each.annotationType().getDeclaredAnnotations()));
+        return Stream.concat(Stream.of(direct), carried)
+                .filter(each -> each.annotationType().getSimpleName().equals("Transactional"));
+    }
+
+    private static boolean beginsWritingTransaction(Annotation transactional) {
+        return Stream.of(transactional.annotationType().getDeclaredMethods())
+                .noneMatch(attribute -> WITHOUT_WRITING_TRANSACTION
+                        .matcher(attribute.getName() + "=" + valueOf(transactional, attribute))
+                        .matches());
+    }
+
+    private static Object valueOf(Annotation annotation, Method attribute) {
+        try {
+            return attribute.invoke(annotation);
+        } catch (ReflectiveOperationException inaccessible) {
+            return "";
+        }
     }
 }

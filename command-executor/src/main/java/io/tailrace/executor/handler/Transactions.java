@@ -7,7 +7,8 @@ import javax.sql.DataSource;
 
 /**
  * Lets the application's transaction manager begin and commit the transactions in which handlers run. Without one, the
- * executor uses plain JDBC.
+ * executor uses plain JDBC. Most applications need no implementation of their own, because {@code JoiningDataSource} serves any
+ * library that takes a {@code DataSource}, and {@code JtaTransactions} any JTA manager.
  *
  * <p>A worker calls {@link #begin}, claims the row on the transaction's connection and runs the handler. It then calls
  * {@code flush}, records the outcome in the row, and calls {@code commit} and {@code close}, all on one thread. After a
@@ -47,6 +48,14 @@ public interface Transactions {
         return false;
     }
 
+    /**
+     * Whether {@link Transaction#commit} is sure to throw if it rolls back instead. If not, the executor asks the database for the
+     * outcome of each commit, which costs a query.
+     */
+    default boolean reportsRollbacks() {
+        return false;
+    }
+
     /** One open transaction. */
     interface Transaction extends AutoCloseable {
 
@@ -71,7 +80,7 @@ public interface Transactions {
             return Optional.of("the application's Transactions do not implement releaseRow()");
         }
 
-        /** Commits. It must throw if it rolls back instead, for example because the transaction is rollback-only. */
+        /** Commits. If it rolls back instead, for example because the transaction is rollback-only, the row uses an attempt. */
         void commit() throws SQLException;
 
         /** Rolls back unless committed, and releases the connection. */

@@ -70,6 +70,11 @@ public final class JtaTransactions implements Transactions {
     }
 
     @Override
+    public boolean reportsRollbacks() {
+        return true;
+    }
+
+    @Override
     public boolean enlistsConnections() {
         return true;
     }

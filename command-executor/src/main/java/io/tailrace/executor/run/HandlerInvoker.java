@@ -3,7 +3,7 @@ package io.tailrace.executor.run;
 import io.tailrace.contract.SafeText;
 import io.tailrace.executor.claim.Claim;
 import io.tailrace.executor.claim.ClaimedRow;
-import io.tailrace.executor.connection.GuardedConnection;
+import io.tailrace.executor.connection.HandlerConnections;
 import io.tailrace.executor.connection.RowTransaction;
 import io.tailrace.executor.handler.CommandHandler;
 import io.tailrace.executor.handler.CommandInterceptor;
@@ -63,9 +63,9 @@ public final class HandlerInvoker {
     HandlerOutcome call(
             CommandHandler handler, RowTransaction transaction, Claim claim, Duration timeout, Runnable onEntry) {
         Connection connection = transaction.connection();
-        try (GuardedConnection guarded = new GuardedConnection(connection)) {
-            HandlerContext context = HandlerContext.of(claim, guarded.handlerConnection(), handler, channel);
-            return new Invocation(handler, context, transaction, onEntry)
+        try (HandlerConnections connections = HandlerConnections.bind(connection, channel.manager())) {
+            HandlerContext context = HandlerContext.of(claim, connections.own(), handler, channel);
+            return new Invocation(handler, context, new Session(transaction, connections), onEntry)
                     .run(() -> watchdog.watch(connection, timeout, claim));
         }
     }
@@ -105,25 +105,24 @@ public final class HandlerInvoker {
         return result;
     }
 
+    /** What an external handler lacks. */
+    private record Session(RowTransaction transaction, HandlerConnections connections) {}
+
     /** One call, on the handler's thread. */
     private final class Invocation {
 
         private final CommandHandler handler;
         private final HandlerContext context;
-        private final @Nullable RowTransaction transaction;
+        private final @Nullable Session session;
         private final Runnable onEntry;
         private AbortReason abortReason = AbortReason.NONE;
         private boolean started;
         private boolean interrupted;
 
-        Invocation(
-                CommandHandler handler,
-                HandlerContext context,
-                @Nullable RowTransaction transaction,
-                Runnable onEntry) {
+        Invocation(CommandHandler handler, HandlerContext context, @Nullable Session session, Runnable onEntry) {
             this.handler = handler;
             this.context = context;
-            this.transaction = transaction;
+            this.session = session;
             this.onEntry = onEntry;
         }
 
@@ -177,8 +176,9 @@ public final class HandlerInvoker {
             started = true;
             try {
                 Result result = proceed(0);
-                if (transaction != null && result instanceof Result.Success) {
-                    transaction.releaseRow();
+                if (session != null && result instanceof Result.Success) {
+                    session.connections.requireCommittable();
+                    session.transaction.releaseRow();
                 }
                 return result;
             } catch (InterruptedException e) {
@@ -193,7 +193,7 @@ public final class HandlerInvoker {
         }
 
         private Result proceed(int index) throws Exception {
-            if (transaction == null || index == interceptors.size()) {
+            if (session == null || index == interceptors.size()) {
                 onEntry.run();
                 return flushed(requireResult(handler, handler.handle(context)));
             }
@@ -203,8 +203,8 @@ public final class HandlerInvoker {
 
         /** Buffered writes reach the database while the outer interceptors' context, such as a tenant, still applies. */
         private Result flushed(Result result) throws SQLException {
-            if (transaction != null && result instanceof Result.Success) {
-                transaction.flush();
+            if (session != null && result instanceof Result.Success) {
+                session.transaction.flush();
             }
             return result;
         }

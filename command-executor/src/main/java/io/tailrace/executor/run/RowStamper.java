@@ -95,7 +95,7 @@ final class RowStamper {
             return false;
         }
         context.scrubber().scrub(connection, claim);
-        transaction.commit();
+        transaction.commit(claim.xid());
         return true;
     }
 
@@ -111,7 +111,7 @@ final class RowStamper {
         boolean committed = table.completeAndCommit(transaction.connection(), claim);
         if (committed && transaction.isManaged()) {
             // Sends nothing, but ends the manager's transaction.
-            transaction.commit();
+            transaction.commit(claim.xid());
         }
         return committed;
     }

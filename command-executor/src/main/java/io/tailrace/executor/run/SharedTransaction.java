@@ -184,7 +184,7 @@ final class SharedTransaction {
         try {
             isCompleted = locked.complete(ran.stream().map(Row::claim).toList());
             if (isCompleted) {
-                open.commit();
+                open.commit(ran.get(0).claim().xid());
             }
             end();
             return isCompleted ? new RowDecision.Complete() : ROLLED_BACK;

@@ -178,7 +178,7 @@ public record SingleRowRunner(Channel channel, HandlerInvoker invoker, CommitAct
                 return policy(claim).claimLost(null);
             }
             if (transaction.isManaged()) {
-                transaction.commit();
+                transaction.commit(claim.xid());
             } else {
                 commitAction.accept(transaction.connection());
             }

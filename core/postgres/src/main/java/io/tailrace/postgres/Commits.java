@@ -41,6 +41,11 @@ public final class Commits {
         }
     }
 
+    /** Whether a recent transaction has committed on this server. */
+    public static boolean hasCommitted(Connection connection, long xid) throws SQLException {
+        return Sql.isTrue(connection, "SELECT pg_catalog.pg_xact_status(?::text::xid8) = 'committed'", xid);
+    }
+
     /** Returns null for a connection that is closed, or back in its pool. */
     public static @Nullable SQLWarning warningsIfOpen(Connection connection) {
         try {

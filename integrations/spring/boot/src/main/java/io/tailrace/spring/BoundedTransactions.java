@@ -53,6 +53,11 @@ final class BoundedTransactions implements Transactions {
         return manager.allowsSharing();
     }
 
+    @Override
+    public boolean reportsRollbacks() {
+        return manager.reportsRollbacks();
+    }
+
     /** Fails as an exhausted pool does, so that the row uses no attempt. */
     private void awaitTurn() throws SQLException {
         // After a timeout, the worker may still be interrupted when it records the failure.

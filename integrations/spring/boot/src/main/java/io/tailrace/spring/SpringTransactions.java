@@ -70,6 +70,11 @@ public final class SpringTransactions implements Transactions {
         return true;
     }
 
+    @Override
+    public boolean reportsRollbacks() {
+        return true;
+    }
+
     /**
      * Unbinds the {@code EntityManager} that open-in-view has given a caller of the fast path, and returns what binds it
      * again. Outside a transaction even REQUIRES_NEW would reuse it, with the request's tenant and unsaved changes.
