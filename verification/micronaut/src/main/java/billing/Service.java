@@ -4,6 +4,8 @@ import io.micronaut.runtime.Micronaut;
 
 public class Service {
     public static void main(String[] arguments) {
-        Micronaut.run(Service.class, arguments);
+        var context = Micronaut.run(Service.class, arguments);
+        // Micronaut does this itself only if it runs a server.
+        Runtime.getRuntime().addShutdownHook(new Thread(context::close));
     }
 }
