@@ -7,7 +7,6 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.SQLFeatureNotSupportedException;
 import java.util.IdentityHashMap;
-import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -35,7 +34,7 @@ final class LentConnection implements InvocationHandler {
     private @Nullable Long othersAtBegin;
 
     /** The same for each savepoint that the user has set. */
-    private final Map<Object, Long> othersAtSavepoint = new IdentityHashMap<>();
+    private final IdentityHashMap<Object, Long> othersAtSavepoint = new IdentityHashMap<>();
 
     LentConnection(HandlerConnections all, Connection row, boolean autoCommit) {
         this.all = all;

@@ -140,6 +140,10 @@ record HandlerStep(WorkerContext context, HandlerInvoker invoker, RowClaimer cla
         if (decision instanceof RowDecision.ClaimAgain repeat) {
             claimer.refundIfConnected(transaction, turn.head());
             turn.repeat(repeat);
+        } else if (decision instanceof RowDecision.MarkDead) {
+            turn.state().postponeStamp(decision);
+            // Until the stamp, schedule_command takes the dying command for a waiting one.
+            turn.backOff(BackoffReason.LOST, 1);
         } else {
             turn.state().postponeStamp(decision);
             turn.backOff(BackoffReason.LOST);
