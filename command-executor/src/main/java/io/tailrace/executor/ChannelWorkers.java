@@ -194,6 +194,7 @@ final class ChannelWorkers implements AutoCloseable {
 
     private Duration refresh() {
         try (Admin admin = KafkaClients.admin(config.kafka())) {
+            Objects.requireNonNull(context).replies().connect();
             Optional<Duration> wait = Optional.of(Duration.ZERO);
             while (wait.isPresent() && refreshLoop.stopSignal().sleep(wait.get())) {
                 wait = Objects.requireNonNull(source).refresh(admin);
@@ -201,20 +202,15 @@ final class ChannelWorkers implements AutoCloseable {
             }
             refreshLoop.stop();
         } catch (StartRefused refused) {
-            fail(String.valueOf(refused.getMessage()));
-            if (!name.equals(Topics.COMMANDS)) {
-                LOG.error("Subscription {} is stopped until the executor restarts: {}", name, refused.getMessage());
-            } else if (firstRefresh.getCount() == 0) {
-                LOG.error(
-                        "Executor failed to start: source={} {}",
-                        config.source().name(),
-                        refused.getMessage());
-            }
+            refuse(String.valueOf(refused.getMessage()));
         } catch (KafkaException unreachable) {
             LOG.debug("Failed to refresh the topics of {}; will retry", name, unreachable);
-            if (!sourceHealth.isReady()) {
+            boolean isFirstAttempt = sourceHealth.state() == State.STARTING && name.equals(Topics.COMMANDS);
+            if (isFirstAttempt && KafkaErrors.rejectsSettings(unreachable)) {
+                refuse("The executor cannot start. " + unreachable.getMessage());
+            } else if (!sourceHealth.isReady()) {
                 String reason = KafkaErrors.describeAtStart(unreachable, config.kafka());
-                if (sourceHealth.state() == State.STARTING && name.equals(Topics.COMMANDS)) {
+                if (isFirstAttempt) {
                     LOG.warn("The executor cannot start yet and keeps retrying. {}", reason);
                 }
                 sourceHealth = new Health(State.WAITING, reason);
@@ -224,6 +220,15 @@ final class ChannelWorkers implements AutoCloseable {
         }
         firstRefresh.countDown();
         return ExecutorConsumer.BACKOFF;
+    }
+
+    private void refuse(String reason) {
+        fail(reason);
+        if (!name.equals(Topics.COMMANDS)) {
+            LOG.error("Subscription {} is stopped until the executor restarts: {}", name, reason);
+        } else if (firstRefresh.getCount() == 0) {
+            LOG.error("Executor failed to start: source={} {}", config.source().name(), reason);
+        }
     }
 
     private void failUnexpectedly(Throwable bug) {

@@ -164,9 +164,8 @@ public final class OutboxRouter implements Part {
 
     private void startOrRetry(ReloadableRoutes routes) {
         register(SharedKafka.hold(config.kafka()), Shared::close);
-        Admin admin = register(KafkaClients.admin(config.kafka()), each -> each.close(Duration.ofSeconds(1)));
         try {
-            attemptStart(admin, routes);
+            attemptStart(routes);
         } catch (KafkaException e) {
             if (FailureKinds.needsOperator(e) && !RefusedLogins.mayPass(e, config.kafka())) {
                 String refusal = "The router cannot start. " + describe(e);
@@ -176,7 +175,7 @@ public final class OutboxRouter implements Part {
             String reason = describe(e);
             LOG.warn("Router cannot start yet and keeps retrying. {}", reason);
             state.transitionTo(State.STARTING, reason);
-            Daemons.start("tailrace-router-start", () -> retryStart(admin, routes));
+            Daemons.start("tailrace-router-start", () -> retryStart(routes));
         }
     }
 
@@ -264,10 +263,11 @@ public final class OutboxRouter implements Part {
     }
 
     /** Closes the resources that it opened if it fails, so it can be retried. */
-    private void attemptStart(Admin admin, ReloadableRoutes routes) {
+    private void attemptStart(ReloadableRoutes routes) {
         StoppingRouters.requireNone(config);
         int before = openedCount();
         try {
+            Admin admin = register(KafkaClients.admin(config.kafka()), each -> each.close(Duration.ofSeconds(1)));
             List<TopicSpec> specs = new TopicCatalog(topics, config.topics()).routerTopics(config.subscriptionNames());
             // Also verifies the size limits of the changelog topics: Streams creates those once and never updates them.
             ensureTopics(admin, specs, List.of());
@@ -286,11 +286,11 @@ public final class OutboxRouter implements Part {
         }
     }
 
-    private void retryStart(Admin admin, ReloadableRoutes routes) {
+    private void retryStart(ReloadableRoutes routes) {
         try {
             while (!closing.isStoppedWithin(START_RETRY_INTERVAL)) {
                 try {
-                    attemptStart(admin, routes);
+                    attemptStart(routes);
                     return;
                 } catch (KafkaException e) {
                     LOG.debug("Kafka still cannot be reached", e);

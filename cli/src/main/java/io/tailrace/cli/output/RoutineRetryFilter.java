@@ -8,6 +8,7 @@ import io.tailrace.broker.client.PollLimit;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -34,11 +35,12 @@ public final class RoutineRetryFilter extends Filter<ILoggingEvent> {
     /** The backoff doubles from 5 ms to 1 s, so these retries take about three seconds. */
     private static final int ROUTINE_RETRIES = 10;
 
-    private static final String NETWORK_CLIENT = "org.apache.kafka.clients.NetworkClient";
+    private static final Set<String> CONNECTING =
+            Set.of("org.apache.kafka.clients.NetworkClient", "org.apache.kafka.clients.ClientUtils");
 
     /** Its group is the broker's address. */
     private static final Pattern UNREACHABLE = Pattern.compile(
-            "(?:Connection to node -?[0-9]+ \\((?=\\S+ could not be established)|Bootstrap broker |Error connecting to node )([^ )]+)");
+            "(?:Connection to node -?[0-9]+ \\((?=\\S+ could not be established)|Bootstrap broker |Error connecting to node |Couldn't resolve server )([^ )]+)");
 
     private static final Duration UNREACHABLE_INTERVAL = Duration.ofMinutes(1);
 
@@ -53,7 +55,7 @@ public final class RoutineRetryFilter extends Filter<ILoggingEvent> {
     }
 
     private boolean isRepeatedOutage(ILoggingEvent event) {
-        if (!event.getLevel().equals(Level.WARN) || !event.getLoggerName().equals(NETWORK_CLIENT)) {
+        if (!event.getLevel().equals(Level.WARN) || !CONNECTING.contains(event.getLoggerName())) {
             return false;
         }
         Matcher broker = UNREACHABLE.matcher(event.getFormattedMessage());

@@ -25,6 +25,8 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.UUID;
@@ -70,7 +72,7 @@ public final class ReplySender implements AutoCloseable {
     private record DeadRow(UUID id, int revision) {}
 
     private final Set<DeadRow> unrecorded = ConcurrentHashMap.newKeySet();
-    private final Shared<LoginRetryingProducer> producer;
+    private final Map<String, Object> settings;
     private final Throttling throttling = new Throttling("executor", System::nanoTime);
     private final String topic;
     private final int partitions;
@@ -79,6 +81,9 @@ public final class ReplySender implements AutoCloseable {
     private final ExecutorMetrics metrics;
     private final long maxAgeNanos;
 
+    /** Written under this lock. */
+    private volatile @Nullable Shared<LoginRetryingProducer> producer;
+
     // Guarded by this.
     private boolean failing;
     private boolean isClosed;
@@ -86,7 +91,7 @@ public final class ReplySender implements AutoCloseable {
     /** The replies whose callback has not ended. */
     private int pending;
 
-    /** Connects in the background. */
+    /** Call {@link #connect} before the first send. */
     public ReplySender(
             TailraceConfig config, String channel, DataSource pool, RowTable table, ExecutorMetrics metrics) {
         Duration sessionTimeout = ExecutorConsumer.sessionTimeout(config);
@@ -96,14 +101,37 @@ public final class ReplySender implements AutoCloseable {
         this.topic = config.topicNames().retry(channel);
         this.partitions = config.topics().partitions();
         this.metrics = metrics;
-        Map<String, Object> settings = ClientSettings.producer(config.kafka());
+        this.settings = ClientSettings.producer(config.kafka());
         int deliveryTimeoutMillis = Math.toIntExact(sessionTimeout.toMillis() / DELIVERY_TIMEOUT_DIVISOR);
         settings.put(ProducerConfig.DELIVERY_TIMEOUT_MS_CONFIG, deliveryTimeoutMillis);
         settings.put(ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG, deliveryTimeoutMillis);
         settings.put(ProducerConfig.MAX_BLOCK_MS_CONFIG, sessionTimeout.toMillis() / MAX_BLOCK_DIVISOR);
         settings.put(ProducerConfig.LINGER_MS_CONFIG, 0);
         settings.put(ProducerConfig.MAX_REQUEST_SIZE_CONFIG, config.topics().maxRequestBytes());
-        this.producer = SharedKafka.producer(settings);
+    }
+
+    /**
+     * Creates the producer, unless it exists. For one thread at a time.
+     *
+     * @throws KafkaException while Kafka's name does not resolve, or the login server is down
+     */
+    public void connect() {
+        if (producer != null) {
+            return;
+        }
+        // Outside the lock, so that a close does not wait for DNS or the login server.
+        Shared<LoginRetryingProducer> created = SharedKafka.producer(settings);
+        synchronized (this) {
+            if (!isClosed) {
+                producer = created;
+                return;
+            }
+        }
+        created.close();
+    }
+
+    private LoginRetryingProducer producer() {
+        return Objects.requireNonNull(producer).get();
     }
 
     /**
@@ -157,7 +185,7 @@ public final class ReplySender implements AutoCloseable {
     @Override
     public void close() {
         awaitPendingSends();
-        producer.close();
+        Optional.ofNullable(producer).ifPresent(Shared::close);
     }
 
     /** Closing the producer would not wait while another channel still has it. */
@@ -193,8 +221,7 @@ public final class ReplySender implements AutoCloseable {
             return;
         }
         try {
-            var unused =
-                    producer.get().send(record, (written, failure) -> onAnswer(task, reply, failure, onAcknowledged));
+            var unused = producer().send(record, (written, failure) -> onAnswer(task, reply, failure, onAcknowledged));
         } catch (KafkaException | IllegalStateException failure) {
             onAnswer(task, reply, failure, onAcknowledged);
         }
@@ -202,7 +229,7 @@ public final class ReplySender implements AutoCloseable {
 
     private void onAnswer(RowTask task, ExecutorReply reply, @Nullable Exception failure, Runnable onAcknowledged) {
         try {
-            throttling.report(Traffic.WRITES, producer.get().throttleMillis());
+            throttling.report(Traffic.WRITES, producer().throttleMillis());
             if (failure == null) {
                 if (reply.peer() == null) {
                     metrics.recordReply(reply.kind());

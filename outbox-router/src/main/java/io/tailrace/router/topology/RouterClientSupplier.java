@@ -53,7 +53,7 @@ import org.jspecify.annotations.Nullable;
  * @param isStopping true once the router is asked to stop
  * @param rejections receives the producers' send failures
  * @param destinations chooses the partitions of routed events
- * @param failureHandler delays a replacement thread before it joins the group
+ * @param failureHandler creates the clients, and delays a replacement thread before it joins the group
  * @param offsetInitializer initializes topics that are added while the group has members
  * @param throttling learns how Kafka delays the clients
  */
@@ -89,8 +89,13 @@ public record RouterClientSupplier(
             // The size of a compressed batch is only estimated, so it could still take several records.
             effective.put(ProducerConfig.COMPRESSION_TYPE_CONFIG, "none");
         }
+        return failureHandler.createClient(effective, each -> newProducer(each, tracker));
+    }
+
+    private Producer<byte[], byte[]> newProducer(
+            Map<String, Object> settings, RejectionTracker.ProducerTracker tracker) {
         return new RouterProducer(
-                effective, tracker, new KeyPartitions(config), offsetInitializer.journal(), throttling) {
+                settings, tracker, new KeyPartitions(config), offsetInitializer.journal(), throttling) {
             @Override
             public Future<RecordMetadata> send(ProducerRecord<byte[], byte[]> record, Callback callback) {
                 return super.send(destinations.assign(record), callback);
@@ -119,21 +124,23 @@ public record RouterClientSupplier(
                 ? Optional.empty()
                 : Optional.of(config.router().commitInterval());
         CommitPacer commits = new CommitPacer(fixedInterval, maxPollRecords, System::nanoTime);
-        GatedConsumer consumer = new GatedConsumer(
+        GatedConsumer consumer = failureHandler.createClient(
                 effective,
-                gate::isPaused,
-                isStopping,
-                failureHandler::beforeJoining,
-                offsetInitializer,
-                commits,
-                throttling);
+                each -> new GatedConsumer(
+                        each,
+                        gate::isPaused,
+                        isStopping,
+                        failureHandler::beforeJoining,
+                        offsetInitializer,
+                        commits,
+                        throttling));
         gate.watchHeartbeats(consumer.metrics());
         return consumer;
     }
 
     @Override
     public Consumer<byte[], byte[]> getRestoreConsumer(Map<String, Object> settings) {
-        return new StreamsConsumer(settings);
+        return failureHandler.createClient(settings, StreamsConsumer::new);
     }
 
     @Override

@@ -58,7 +58,8 @@ public final class KafkaClients {
         return create(settings, ByteConsumer::new);
     }
 
-    static <T> T create(Map<String, Object> settings, Function<Map<String, Object>, T> constructor) {
+    /** Calls a client's constructor, and explains its failure without secrets. */
+    public static <T> T create(Map<String, Object> settings, Function<Map<String, Object>, T> constructor) {
         try {
             return constructor.apply(settings);
         } catch (InterruptException e) {

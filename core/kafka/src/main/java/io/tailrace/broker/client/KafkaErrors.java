@@ -2,6 +2,7 @@ package io.tailrace.broker.client;
 
 import io.tailrace.contract.config.KafkaConfig;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -30,6 +31,15 @@ public final class KafkaErrors {
     private static final String ANY_OPERATION = "<see docs/run/rights.md>";
     private static final Pattern SECRET_OPTION =
             Pattern.compile("(?i)(?:password|secret)\\w*\\s*=\\s*[\"']?([^\"';]+)");
+
+    /**
+     * The login failures that waiting does not mend: a token endpoint that rejects the client (RFC 6749, 5.2), and for
+     * Kerberos a missing key, an unknown principal or a wrong key. A proxy may answer 403 or 404 during an outage.
+     */
+    private static final Pattern REJECTED_LOGIN = Pattern.compile(
+            "response code 40[01] |asked for a password|Client not found in Kerberos|Pre-authentication information");
+
+    private static final String CAUSED_BY = "Caused by: ";
 
     /** Thrown when a Kafka client cannot be created. Has no cause, because Kafka's messages may quote secrets. */
     static final class ClientCreationException extends KafkaException {
@@ -103,7 +113,10 @@ public final class KafkaErrors {
     static KafkaException creationFailure(KafkaException error, Map<String, Object> settings) {
         String reason = maskSecrets(rootMessage(error), settings);
         boolean needsOperator = true;
-        if (reason.contains("No resolvable bootstrap")) {
+        if (reason.startsWith("Unknown host in bootstrap.servers")) {
+            reason = reason.replace("bootstrap.servers", "kafka.bootstrap-servers") + ". Check the name and DNS";
+            needsOperator = false;
+        } else if (reason.contains("No resolvable bootstrap")) {
             reason = "no host of kafka.bootstrap-servers (%s) can be resolved. Check the names and DNS"
                     .formatted(settings.get("bootstrap.servers"));
             needsOperator = false;
@@ -112,14 +125,35 @@ public final class KafkaErrors {
                 && KafkaSecurityValidator.loginEntry(new Password(jaas)).isEmpty()) {
             reason = "kafka.properties.sasl.jaas.config is not a valid JAAS entry";
         } else if (FailureKinds.hasCause(error, LoginException.class)) {
-            reason += ". Check kafka.properties.sasl.* and the server that issues tokens or tickets";
-            needsOperator = false;
+            reason = lastCause(reason) + ". Check kafka.properties.sasl.* and the server that issues tokens or tickets";
+            needsOperator = REJECTED_LOGIN.matcher(reason).find();
         } else if (FailureKinds.needsOperator(error) || !FailureKinds.hasCause(error, IOException.class)) {
             reason += ". Check kafka.properties";
         } else {
             needsOperator = false;
         }
         return new ClientCreationException("A Kafka client cannot be created: " + reason, needsOperator);
+    }
+
+    static KafkaException creationTimeout(Duration waited) {
+        return new ClientCreationException(
+                "A Kafka client cannot be created: DNS or the server that issues tokens or tickets has not answered within %s s"
+                        .formatted(waited.toSeconds()),
+                false);
+    }
+
+    /** Whether the error says that no client can be created until an operator corrects its settings. */
+    public static boolean rejectsSettings(Throwable error) {
+        return error instanceof ClientCreationException creation && creation.needsOperator;
+    }
+
+    /** The JDK puts the whole stack trace of a login module's unchecked exception into its message. */
+    private static String lastCause(String message) {
+        return message.lines()
+                .filter(line -> line.startsWith(CAUSED_BY))
+                .reduce((outer, inner) -> inner)
+                .map(line -> line.substring(CAUSED_BY.length()))
+                .orElseGet(() -> message.lines().findFirst().orElse(""));
     }
 
     /** Returns the innermost message without its final period. */

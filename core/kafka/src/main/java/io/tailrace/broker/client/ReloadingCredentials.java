@@ -48,6 +48,8 @@ public final class ReloadingCredentials {
     /** The setting that carries the {@link KafkaConfig} to the plug-ins. */
     private static final String CONFIG_SETTING = "tailrace.credentials";
 
+    private static final int TOKEN_TIMEOUT_MILLIS = 30_000;
+
     private ReloadingCredentials() {}
 
     /**
@@ -74,6 +76,9 @@ public final class ReloadingCredentials {
         if (oauth) {
             // Kafka's default handler ignores the endpoint and creates unsigned tokens.
             settings.putIfAbsent(SaslConfigs.SASL_LOGIN_CALLBACK_HANDLER_CLASS, OAuthBearerLoginCallbackHandler.class);
+            // Kafka has no limit, and one unanswered request would keep the process from creating any client.
+            settings.putIfAbsent(SaslConfigs.SASL_LOGIN_CONNECT_TIMEOUT_MS, TOKEN_TIMEOUT_MILLIS);
+            settings.putIfAbsent(SaslConfigs.SASL_LOGIN_READ_TIMEOUT_MS, TOKEN_TIMEOUT_MILLIS);
         }
         // A plug-in cannot tell which client of Kafka Streams it serves.
         boolean perClient = settings.keySet().stream()

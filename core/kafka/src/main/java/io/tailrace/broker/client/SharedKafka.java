@@ -50,6 +50,7 @@ public final class SharedKafka {
     private final KafkaConfig kafka;
     private final Map<Object, Attachment> attachments = new ConcurrentHashMap<>();
     private final StopSignal closed = new StopSignal();
+    private final ClientOpening opening = new ClientOpening(this::createFirstAdmin);
 
     // Written under this lock.
     private volatile @Nullable Admin admin;
@@ -126,36 +127,52 @@ public final class SharedKafka {
         return open == null ? openAdmin() : open;
     }
 
+    private Admin openAdmin() {
+        if (admin == null) {
+            opening.await();
+        }
+        return currentAdmin();
+    }
+
+    /** Runs outside the lock, so that a close does not wait for DNS or the login server. */
+    private void createFirstAdmin() {
+        Map<String, String> properties = kafka.currentProperties();
+        Admin opened = createAdmin();
+        synchronized (this) {
+            if (!closed.isStopped()) {
+                adminProperties = properties;
+                admin = opened;
+                return;
+            }
+        }
+        opened.close(Duration.ZERO);
+    }
+
     /** Replaces the client after a secret's file has changed, because a user's login plug-in may not read it again. */
-    private synchronized Admin openAdmin() {
-        if (closed.isStopped()) {
+    private synchronized Admin currentAdmin() {
+        Admin old = admin;
+        if (old == null || closed.isStopped()) {
             throw new KafkaException("the admin client is closed");
         }
         Map<String, String> properties = kafka.currentProperties();
-        Admin old = admin;
-        if (old != null && (properties.equals(adminProperties) || !nextReplacement.isExpired())) {
+        if (properties.equals(adminProperties) || !nextReplacement.isExpired()) {
             return old;
         }
         Admin opened;
         try {
             opened = createAdmin();
         } catch (KafkaErrors.ClientCreationException e) {
-            if (old == null) {
-                throw e;
-            }
             LOG.warn("The admin client keeps its old credentials. {}", e.getMessage());
             nextReplacement = Deadline.after(REPLACEMENT_RETRY);
             return old;
         }
         admin = opened;
         adminProperties = properties;
-        if (old != null) {
-            Daemons.start("tailrace-admin-close", () -> {
-                // A client that is closing fails the next step of each call that has several.
-                closed.sleep(ClientSettings.PATIENCE);
-                old.close(Duration.ZERO);
-            });
-        }
+        Daemons.start("tailrace-admin-close", () -> {
+            // A client that is closing fails the next step of each call that has several.
+            closed.sleep(ClientSettings.PATIENCE);
+            old.close(Duration.ZERO);
+        });
         return opened;
     }
 

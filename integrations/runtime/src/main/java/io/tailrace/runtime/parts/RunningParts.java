@@ -1,5 +1,7 @@
 package io.tailrace.runtime.parts;
 
+import io.tailrace.broker.client.Shared;
+import io.tailrace.broker.client.SharedKafka;
 import io.tailrace.broker.topic.PipelineTopics;
 import io.tailrace.contract.Daemons;
 import io.tailrace.contract.Health;
@@ -60,7 +62,11 @@ public final class RunningParts implements AutoCloseable {
      * part creates topics after another has refused.
      */
     public RunningParts start(TailraceConfig config) {
-        return parts.size() > 1 && new PipelineTopics(config).allExist() ? startTogether() : start();
+        // The look-up and the parts then wait only once for a client that cannot be created.
+        Shared<SharedKafka> clients = SharedKafka.hold(config.kafka());
+        try (clients) {
+            return parts.size() > 1 && new PipelineTopics(config).allExist() ? startTogether() : start();
+        }
     }
 
     /**

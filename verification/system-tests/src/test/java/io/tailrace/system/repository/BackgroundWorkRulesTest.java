@@ -46,6 +46,7 @@ class BackgroundWorkRulesTest {
             entry("runtime.parts.MonitoringServer", "serves HTTP requests"),
             // Single calls that the caller must not wait for, or not without a limit
             entry("broker.client.ByteProducer", "a flush has no timeout"),
+            entry("broker.client.ClientOpening", "a client's constructor ignores interrupts"),
             entry("broker.client.KafkaClients", "an interrupt must not reach a consumer that closes"),
             entry("broker.client.LoginRetryingProducer", "closing a producer may need the caller's lock"),
             entry("broker.client.SharedKafka", "a replaced client finishes its calls"),
