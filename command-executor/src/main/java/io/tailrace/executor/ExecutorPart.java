@@ -336,6 +336,8 @@ public final class ExecutorPart implements Part {
         WaitingPayloads.warnInBackground(workers.pool(), config.source().tables(), handlers);
         workers.consume(consumerSpec);
         workers.closeOnStop(peers.start());
+        workers.closeOnStop(new UnhandledCommands(config, handlers, peers, workers.pool()))
+                .start();
         subscriptions.forEach(ChannelWorkers::startSource);
         receiver.ifPresent(Receiver::start);
         workers.markReady();

@@ -121,12 +121,17 @@ public final class Handlers {
         return Stream.concat(content.byName.values().stream(), ranged.map(Ranged::handler));
     }
 
-    /** Returns a short hash of the handled command names, versions and patterns. */
-    public String digest() {
+    /** Returns the handled command names and patterns. A space and its {@link Versions} follow a name with a range. */
+    public Set<String> namesWithVersions() {
         Set<String> all = new TreeSet<>(content.byName.keySet());
         all.addAll(content.byPattern.keySet());
         content.byBaseName.forEach((base, ranges) -> ranges.forEach(each -> all.add(base + " " + each.versions())));
-        return UUID.nameUUIDFromBytes(String.join(",", all).getBytes(StandardCharsets.UTF_8))
+        return all;
+    }
+
+    /** Returns a short hash of the handled command names, versions and patterns. */
+    public String digest() {
+        return UUID.nameUUIDFromBytes(String.join(",", namesWithVersions()).getBytes(StandardCharsets.UTF_8))
                 .toString()
                 .substring(0, 8);
     }

@@ -13,7 +13,7 @@ import java.util.stream.Stream;
 public enum OperationsKey {
     /** A consumer group has started to read a topic. The group follows the prefix. */
     BEGUN("begun/", Count.BOUNDED),
-    /** The event patterns with which a subscription's executors read. The group follows the prefix. */
+    /** The event patterns or command names with which a group's executors read. The group follows the prefix. */
     PATTERNS("patterns/", Count.BOUNDED),
     /** The time before which a source's rows went to an earlier raw topic. The source follows the prefix. */
     HORIZON("horizon/", Count.BOUNDED),
