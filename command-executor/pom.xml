@@ -20,6 +20,7 @@
     <test.forks.slow>3</test.forks.slow>
     <module.name>io.tailrace.executor</module.name>
     <agroal.version>3.2.1</agroal.version>
+    <atomikos.version>6.0.0</atomikos.version>
   </properties>
 
   <dependencies>
@@ -156,6 +157,20 @@
       <groupId>org.jboss.logging</groupId>
       <artifactId>jboss-logging</artifactId>
       <version>3.6.1.Final</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>com.atomikos</groupId>
+      <artifactId>transactions-jta</artifactId>
+      <version>${atomikos.version}</version>
+      <classifier>jakarta</classifier>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>com.atomikos</groupId>
+      <artifactId>transactions-jdbc</artifactId>
+      <version>${atomikos.version}</version>
+      <classifier>jakarta</classifier>
       <scope>test</scope>
     </dependency>
     <dependency>

@@ -27,13 +27,13 @@ import org.postgresql.core.TransactionState;
  * Handlers.builder().transactions(new JtaTransactions(transactionManager, dataSource, entityManager::flush))
  * }</pre>
  *
- * <p>These transactions have a timeout of ten minutes instead of the manager's default, so that {@code
+ * <p>These transactions have a timeout of five minutes instead of the manager's default, so that {@code
  * executor.handler-timeout} always ends a slow handler first. Thread-safe.
  */
 public final class JtaTransactions implements Transactions {
 
-    /** Well above the largest {@code executor.handler-timeout}, to leave time for the claim and the commit. */
-    private static final int TIMEOUT_SECONDS = 600;
+    /** Leaves 30 seconds beyond the largest {@code executor.handler-timeout}. Atomikos warns of any more by default. */
+    private static final int TIMEOUT_SECONDS = 300;
 
     private static final int DEFAULT_TIMEOUT = 0;
 
@@ -121,6 +121,11 @@ public final class JtaTransactions implements Transactions {
                 manager.setTransactionTimeout(DEFAULT_TIMEOUT);
             }
             connection = dataSource.getConnection();
+            // A pool may enlist a connection only at its first statement. This one costs no round trip.
+            connection.createStatement().close();
+            if (AtomikosConnection.canReplace(connection)) {
+                connection = AtomikosConnection.replace(connection);
+            }
         }
 
         @Override
@@ -144,14 +149,28 @@ public final class JtaTransactions implements Transactions {
         @Override
         public void commit() throws SQLException {
             try {
+                jakarta.transaction.Transaction transaction = manager.getTransaction();
                 // Registered now, so that it runs after the application's callbacks.
-                manager.getTransaction()
-                        .registerSynchronization(new OpenCheck(connection().unwrap(BaseConnection.class)));
+                transaction.registerSynchronization(new OpenCheck(connection().unwrap(BaseConnection.class)));
                 // This returns only the handle. A pool warns of one that is still open at the commit.
-                connection().close();
+                closeHandle();
                 manager.commit();
+                // By default, Atomikos only logs a COMMIT that fails. The next claim finds out what became of it.
+                int status = transaction.getStatus();
+                if (status != Status.STATUS_COMMITTED && status != Status.STATUS_NO_TRANSACTION) {
+                    throw new SQLException("The JTA manager has not confirmed the commit; its log has the cause");
+                }
             } catch (RollbackException | HeuristicMixedException | HeuristicRollbackException | SystemException e) {
                 throw asSqlException(e);
+            }
+        }
+
+        /** Only once, because a pool may count the handles of a connection. */
+        private void closeHandle() throws SQLException {
+            Connection handle = connection;
+            connection = null;
+            if (handle != null) {
+                handle.close();
             }
         }
 
@@ -162,9 +181,7 @@ public final class JtaTransactions implements Transactions {
             }
             isClosed = true;
             try {
-                if (connection != null) {
-                    connection.close();
-                }
+                closeHandle();
             } finally {
                 rollBackAndResume();
             }

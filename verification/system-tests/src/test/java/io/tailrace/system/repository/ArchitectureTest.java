@@ -285,7 +285,7 @@ class ArchitectureTest {
                 .and()
                 .haveNameNotMatching(ROOT
                         + "executor.(inbound.(InboundRecords|InboundStartTable|InboundTable|RereadRecords)|pause.PauseTable"
-                        + "|limit.PermitTable|schedule.ScheduleTable|scrub.ScrubTable)(\\$.*)?")
+                        + "|jta.JtaTransactions|limit.PermitTable|schedule.ScheduleTable|scrub.ScrubTable)(\\$.*)?")
                 // A Connection wrapper has to declare these types as return types.
                 .and(not(assignableTo(Connection.class)))
                 .should()
