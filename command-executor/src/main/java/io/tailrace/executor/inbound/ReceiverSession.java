@@ -1,5 +1,6 @@
 package io.tailrace.executor.inbound;
 
+import io.tailrace.broker.client.FailureKinds;
 import io.tailrace.broker.client.KafkaErrors;
 import io.tailrace.contract.Deadline;
 import io.tailrace.contract.config.TailraceConfig;
@@ -31,6 +32,7 @@ import org.apache.kafka.common.errors.AuthenticationException;
 import org.apache.kafka.common.errors.AuthorizationException;
 import org.apache.kafka.common.errors.InterruptException;
 import org.apache.kafka.common.errors.TopicAuthorizationException;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Receives for as long as one database session holds the lock. Not thread-safe.
@@ -252,20 +254,27 @@ final class ReceiverSession implements AutoCloseable {
 
     /** The other partitions keep what they have fetched, so that many failing ones cannot starve them. */
     private void holdUnreadable(TopicPartition culprit, RuntimeException failure) {
-        String reason = ("partition %d cannot be read at offset %d. %s. If its records are damaged, restore them on the"
-                        + " broker. Or give them up with a seek, which moves all partitions of the topic:"
-                        + " tailrace subscriptions seek %s --topic %s --to <time> --dry-run")
+        String reason = "partition %d cannot be read at offset %d. %s. %s"
                 .formatted(
                         culprit.partition(),
                         position(culprit).nextOffset(),
                         KafkaErrors.describe(failure, config.kafka(), "Read"),
-                        inboundOfTopic.get(culprit.topic()),
-                        culprit.topic());
+                        remedyForUnreadable(failure, inboundOfTopic.get(culprit.topic()), culprit.topic()));
         gates.hold(List.of(culprit), reason, Duration.ZERO);
         unassign(consumer.assigned().stream()
                 .filter(partition -> partition.equals(culprit)
                         || !consumer.standsAt(partition, position(partition).nextOffset()))
                 .toList());
+    }
+
+    /** Kafka's client reports a compression library that cannot load in the same way as damaged records. */
+    static String remedyForUnreadable(RuntimeException failure, @Nullable String inbound, String topic) {
+        return FailureKinds.hasCause(failure, LinkageError.class)
+                ? "A library cannot load, and the records are not at fault. Compression libraries unpack into"
+                        + " java.io.tmpdir, so make that directory writable and executable, and restart the executor"
+                : ("If its records are damaged, restore them on the broker. Or give them up with a seek, which moves"
+                                + " all partitions of the topic: tailrace subscriptions seek %s --topic %s --to <time> --dry-run")
+                        .formatted(inbound, topic);
     }
 
     /** Adds the records' rows to the batch. Returns the position at which it had to stop; empty if it took all. */

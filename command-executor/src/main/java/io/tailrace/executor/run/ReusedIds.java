@@ -50,7 +50,7 @@ final class ReusedIds {
             LOG.warn(
                     "An event is skipped as a repeat, because an earlier event with another name or key has the same id."
                             + " Give each event an id of its own, or omit the id, and publish this event again."
-                            + " Later cases of this name are not logged, but tailrace verify counts them: rowId={} name={} earlierName={}",
+                            + " Later cases of this name are not logged, but tailrace verify lists them: rowId={} name={} earlierName={}",
                     claim.id(),
                     event.name(),
                     earlier.get());

@@ -34,7 +34,8 @@ public final class ScheduleAdmin {
 
     private static final String STALLED = """
             (SELECT * FROM %s() WHERE state = 'INVALID' OR (state IN ('UNDECLARED', 'NEW', 'ACTIVE')
-                AND coalesce(next_at, counted_from) < read_at - interval '1 minute') LIMIT ?)""";
+                AND coalesce(next_at, counted_from) < read_at - interval '1 minute')
+                OR (state = 'ACTIVE' AND greatest(counted_from, last_due_at) > read_at + interval '1 minute') LIMIT ?)""";
 
     private final SourceConfig source;
     private final OperatorDatabase reader;
@@ -62,8 +63,9 @@ public final class ScheduleAdmin {
     }
 
     /**
-     * Returns the schedules that are invalid, or have been due for over a minute without an earlier command to wait for.
-     * Returns none if the schema has no schedules yet, or the role may not list them.
+     * Returns the schedules that are invalid, have been due for over a minute without an earlier command to wait for,
+     * or were taken into the future by a wrong clock. Returns none if the schema has no schedules yet, or the role may
+     * not list them.
      */
     public List<ScheduleInfo> stalled() {
         String mayList = "SELECT has_function_privilege(to_regprocedure(?), 'EXECUTE')"

@@ -69,7 +69,7 @@ public record StatusVerdict(Concern headline, List<Concern> others, FlowReport f
             TailraceConfig config, StallReadings readings, List<PartWait> knownWaits, Instant now) {
         Inquiry inquiry = new Inquiry(config, readings, knownWaits);
         FlowReport flow = inquiry.checkParts();
-        config.sources().forEach(inquiry::checkPausesAndSchedules);
+        config.sources().forEach(source -> inquiry.checkPausesAndSchedules(source, now));
         inquiry.checkWaits(now);
         return of(inquiry.conclude(), flow, List.of());
     }
@@ -225,7 +225,7 @@ public record StatusVerdict(Concern headline, List<Concern> others, FlowReport f
             for (SourceConfig source : config.sources()) {
                 take(database(source), "The waiting keys", all.tableKeys(source))
                         .ifPresent(keys::add);
-                checkPausesAndSchedules(source);
+                checkPausesAndSchedules(source, now);
                 checkTables(all, source, flow);
                 // The holds have been read already if any row is delayed, as one that waits for a lost request soon is.
                 Optional.ofNullable(holds.get(source.name()))
@@ -238,13 +238,13 @@ public record StatusVerdict(Concern headline, List<Concern> others, FlowReport f
             leftOut.addAll(merged.gaps());
         }
 
-        void checkPausesAndSchedules(SourceConfig source) {
+        void checkPausesAndSchedules(SourceConfig source, Instant now) {
             String suffix = FlowReport.suffix(config, source);
             take(database(source), "The pauses", readings.pauses(source))
                     .ifPresent(pauses -> concerns.addAll(RowConcerns.ofPauses(pauses, suffix)));
             take(database(source), "The schedules", readings.stalledSchedules(source))
                     .orElse(List.of())
-                    .forEach(schedule -> concerns.add(ScheduleConcerns.ofStalled(source, schedule, suffix)));
+                    .forEach(schedule -> concerns.add(ScheduleConcerns.ofStalled(source, schedule, suffix, now)));
         }
 
         private void checkTables(Readings all, SourceConfig source, FlowReport flow) {

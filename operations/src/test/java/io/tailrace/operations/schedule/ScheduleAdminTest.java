@@ -69,13 +69,16 @@ class ScheduleAdminTest {
         ScheduleAdmin admin = new ScheduleAdmin(TableFixture.on(stack).config.source());
         String update = "UPDATE tailrace.recurring_command SET ";
         stack.execute(
-                "SELECT tailrace.declare_schedule(n, 'a', '@daily') FROM unnest('{due,invalid,later,paused,undeclared,waiting}'::text[]) n",
+                "SELECT tailrace.declare_schedule(n, 'a', '@daily') FROM unnest('{ahead,due,invalid,later,paused,undeclared,waiting}'::text[]) n",
                 "SELECT tailrace.pause_schedule('paused'), tailrace.run_schedule_now('waiting')",
                 update + "next_at = '2001-01-01'",
                 update + "next_at = '2099-01-01' WHERE name = 'later'",
+                update + "last_due_at = now() + interval '3 h', next_at = now() + interval '4 h' WHERE name = 'ahead'",
                 update + "next_at = NULL, problem = 'unknown zone' WHERE name = 'invalid'",
                 update + "declared_by = 'executor', confirmed_at = '2001-01-01' WHERE name = 'undeclared'");
 
-        assertThat(admin.stalled()).extracting(ScheduleInfo::name).containsExactly("due", "invalid", "undeclared");
+        assertThat(admin.stalled())
+                .extracting(ScheduleInfo::name)
+                .containsExactly("ahead", "due", "invalid", "undeclared");
     }
 }

@@ -171,6 +171,26 @@ class StatusVerdictTest {
     }
 
     @Test
+    void namesAScheduleThatAWrongClockTookIntoTheFuture() {
+        shop.schedules = List.of(new ScheduleInfo(
+                "digest",
+                "mail.digest",
+                "@daily",
+                Optional.empty(),
+                ScheduleInfo.State.ACTIVE,
+                "sql",
+                Optional.empty(),
+                Optional.empty(),
+                Optional.of(Instant.parse("2999-01-01T00:00:00Z")),
+                Optional.empty(),
+                Optional.empty(),
+                Duration.ZERO,
+                0));
+
+        assertThat(verdict().headline().remedy()).contains("clock was set back", "waits until 2999-01-01T00:00:00Z");
+    }
+
+    @Test
     void namesTheTenantOfAnOpenBreaker() {
         shop.pauses = List.of(new PauseAdmin.Pause(
                 "crm.sync@north", PauseKind.BROKEN, "", Optional.empty(), Optional.of("crm is unavailable"), 20));
