@@ -14,6 +14,7 @@ public enum RowState {
     PASSED("Delivered or discarded; no audit copy was found"),
     DELIVERED("Delivered"),
     UNRECORDED("No inbox row: not handled yet, or purged"),
+    SKIPPED("Skipped: a different event has its id"),
     DUE("Due"),
     RUNNING("Running"),
     SCHEDULED("Scheduled"),
@@ -98,7 +99,7 @@ public enum RowState {
                 "The row became due over a minute ago, and is running now. If the row does not finish,"
                         + " check what its handler is waiting for. If a webhook's job has ended, tailrace end-lease frees the row.";
             case DUE -> "The row has been due for over a minute. Check that all parts are running and keep up.";
-            case SCHEDULED, PASSED, DELIVERED, COMPLETED, EXPIRED, CANCELLED -> "";
+            case SCHEDULED, PASSED, DELIVERED, SKIPPED, COMPLETED, EXPIRED, CANCELLED -> "";
         };
     }
 }

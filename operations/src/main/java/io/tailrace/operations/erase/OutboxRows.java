@@ -100,7 +100,7 @@ record OutboxRows(TailraceConfig source, ErasureTarget target) {
             UUID id = row.getObject(1, UUID.class);
             return IntStream.rangeClosed(2, row.getInt(2))
                     .mapToObj(copies -> new Finding(
-                            Topics.EVENTS, id, "", "", Finding.Fault.DOUBLED, "", Instant.EPOCH, copies, -1, -1))
+                            Topics.EVENTS, id, "", "", Finding.Fault.DOUBLED, "", Instant.EPOCH, copies, -1, -1, 0))
                     .toList();
         };
         List<Finding> findings = Sql.list(connection, REPEATED.formatted(table()), doubles, ids).stream()

@@ -143,7 +143,8 @@ public record Story(
 
         /** Returns the time from the insert to the end, or to now while the row is under way; empty if it is not known. */
         public Optional<Duration> duration(Instant now) {
-            if (state() == RowState.UNKNOWN || state() == RowState.UNRECORDED || state() == RowState.PASSED) {
+            if (Set.of(RowState.UNKNOWN, RowState.UNRECORDED, RowState.SKIPPED, RowState.PASSED)
+                    .contains(state())) {
                 return Optional.empty();
             }
             return start.flatMap(first ->
@@ -223,7 +224,8 @@ public record Story(
         for (Line line : lines) {
             switch (line.state()) {
                 case DELIVERED, COMPLETED -> {}
-                case CANCELLED, EXPIRED, SCHEDULED -> counts.merge(line.state().text(), 1, Integer::sum);
+                case CANCELLED, EXPIRED, SKIPPED, SCHEDULED ->
+                    counts.merge(line.state().text(), 1, Integer::sum);
                 default -> counts.merge(line.isUnderWay() ? "under way" : "not confirmed", 1, Integer::sum);
             }
         }

@@ -20,6 +20,7 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.Deque;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -62,6 +63,9 @@ final class StoryFinder {
 
     /** By id, also for ids that turned out to have no row. */
     private final Map<String, RowTrace> traces = new LinkedHashMap<>();
+
+    /** The ordering keys under which the tables have listed an id; empty for a row without one. */
+    private final Map<String, Set<String>> keysById = new HashMap<>();
 
     private final Set<String> cuts = new LinkedHashSet<>();
 
@@ -239,8 +243,9 @@ final class StoryFinder {
                     "The story has more than %s rows, and some are left out. Search for one of its ids to see that part."
                             .formatted(MAX_ROWS));
         }
-        List<RowTrace> added =
-                count <= 0 ? List.of() : lookup.traceAll(fresh.subList(0, count), emitted.records(), deadline);
+        List<RowTrace> added = count <= 0
+                ? List.of()
+                : lookup.traceAll(fresh.subList(0, count), emitted.records(), keysById, deadline);
         added.forEach(trace -> traces.put(trace.id(), trace));
         return added;
     }
@@ -251,6 +256,8 @@ final class StoryFinder {
         if (found.size() == limit) {
             found.addAll(0, TableSearch.newest(tables, window, condition.and(UNFINISHED), MAX_MATCHES));
         }
+        found.forEach(row -> keysById.computeIfAbsent(row.id(), any -> new HashSet<>())
+                .add(row.key().orElse("")));
         return found;
     }
 

@@ -14,11 +14,13 @@ import io.tailrace.operations.deadletter.DeadLetter;
 import io.tailrace.operations.deadletter.DiscardLog;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.UUID;
+import java.util.stream.Stream;
 
 /** The events and commands that have one id, while a lookup gathers their facts. Not thread-safe. */
 final class FoundRows {
@@ -28,6 +30,12 @@ final class FoundRows {
     final String id;
     final Optional<UUID> uuid;
     final List<RowFacts> rows = new ArrayList<>();
+
+    /** If events share the id, only those with these ordering keys are wanted; empty for all. */
+    final Set<String> keys = new HashSet<>();
+
+    /** The source and the subscription of each inbox row. */
+    private final Set<List<String>> inboxRows = new HashSet<>();
 
     FoundRows(String text) {
         uuid = OperatorDatabase.parseUuid(text);
@@ -39,12 +47,12 @@ final class FoundRows {
     }
 
     void addWaiting(WaitingKey.Head waiting, WaitingKey queue) {
-        RowFacts row = row(queue.source(), Topics.EVENTS);
+        Headers.Builder headers = Headers.builder().put(HeaderName.CE_TYPE, waiting.name());
+        queue.key().ifPresent(key -> headers.put(HeaderName.CE_PARTITIONKEY, key));
+        RowFacts row = event(queue.source(), headers.build());
         if (row.channel(Topics.EVENTS).queue.isPresent()) {
             return;
         }
-        Headers.Builder headers = Headers.builder().put(HeaderName.CE_TYPE, waiting.name());
-        queue.key().ifPresent(key -> headers.put(HeaderName.CE_PARTITIONKEY, key));
         row.copies.add(new StoredEvent(headers.build(), null));
         RowFacts.Channel facts = row.channel(Topics.EVENTS);
         boolean isBehind =
@@ -57,7 +65,9 @@ final class FoundRows {
     }
 
     void addLetter(DeadLetter letter, boolean isWhole) {
-        RowFacts row = row(letter.source(), letter.channel().equals(Topics.COMMANDS) ? Topics.COMMANDS : Topics.EVENTS);
+        RowFacts row = letter.channel().equals(Topics.COMMANDS)
+                ? row(letter.source(), Topics.COMMANDS)
+                : event(letter.source(), letter.headers());
         row.copies.add(new StoredEvent(
                 letter.headers(), isWhole && letter.payload() == PayloadForm.INLINE ? letter.value() : null));
         RowFacts.Channel facts = row.channel(letter.channel());
@@ -104,7 +114,8 @@ final class FoundRows {
         }
     }
 
-    static void addSubscriptions(TailraceConfig config, RowFacts row, RowState state) {
+    /** @param state for a subscription whose inbox lacks the id */
+    void addSubscriptions(TailraceConfig config, RowFacts row, RowState state) {
         OptionalInt version = row.copies.stream()
                 .flatMapToInt(copy -> copy.headers().intValue(HeaderName.CE_EVENTVERSION).stream())
                 .findFirst();
@@ -115,7 +126,9 @@ final class FoundRows {
                         if (!row.channels.containsKey(each.name())
                                 && row.copies.stream().noneMatch(copy -> each.skipsAsHistory(copy.headers()))
                                 && each.takes(name, name.version(version).orElse(1))) {
-                            row.channel(each.name()).progress = RowProgress.of(state);
+                            boolean isSkipped = inboxRows.contains(List.of(row.source, each.name()))
+                                    && !row.channel(row.kind).progress.state().isDead();
+                            row.channel(each.name()).progress = RowProgress.of(isSkipped ? RowState.SKIPPED : state);
                         }
                     }
                 });
@@ -129,6 +142,40 @@ final class FoundRows {
         }
         rows.add(new RowFacts(id, source, kind));
         return rows.get(rows.size() - 1);
+    }
+
+    /** Returns the event with the name and key of these headers, and adds it if it is new. */
+    RowFacts event(String source, Headers headers) {
+        return findEvent(source, headers).orElseGet(() -> {
+            rows.add(new RowFacts(id, source, Topics.EVENTS));
+            return rows.get(rows.size() - 1);
+        });
+    }
+
+    /**
+     * Notes an inbox row, and returns its event. Empty if the outbox has given only other events with this id. The row's
+     * own event is then not added, because it may have been erased.
+     */
+    Optional<RowFacts> eventOfInboxRow(String source, String subscription, Headers headers) {
+        inboxRows.add(List.of(source, subscription));
+        boolean hasStoredEvent = events(source).anyMatch(row -> row.tableRows > 0);
+        return hasStoredEvent ? findEvent(source, headers) : Optional.of(event(source, headers));
+    }
+
+    private Optional<RowFacts> findEvent(String source, Headers headers) {
+        return events(source).filter(row -> !row.isOtherEvent(headers)).findFirst();
+    }
+
+    private Stream<RowFacts> events(String source) {
+        return rows.stream().filter(row -> row.source.equals(source) && row.kind.equals(Topics.EVENTS));
+    }
+
+    /** Returns the copies of all rows of the same source and kind. */
+    List<StoredEvent> copiesLike(RowFacts row) {
+        return rows.stream()
+                .filter(each -> each.source.equals(row.source) && each.kind.equals(row.kind))
+                .flatMap(each -> each.copies.stream())
+                .toList();
     }
 
     boolean isRow(Headers headers) {

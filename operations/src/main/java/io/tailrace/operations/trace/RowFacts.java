@@ -100,6 +100,12 @@ final class RowFacts {
     /** Whether the row was erased or deleted, so that its content must not be shown from a copy. */
     boolean isRemoved;
 
+    /** How many rows its table has given with this id, name and key. */
+    int tableRows;
+
+    /** Whether only a cancelled inbox row without a key is known, as an erasure leaves it. */
+    boolean isKeyErased;
+
     RowFacts(String id, String source, String kind) {
         this.id = id;
         this.source = source;
@@ -126,10 +132,33 @@ final class RowFacts {
                 .findFirst();
     }
 
-    RowTrace.Row redact(Secrets secrets, Contracts contracts, boolean wantsPayload) {
+    /**
+     * Whether a row or record with this id and these headers is of another event. A received event keeps its id if new
+     * settings give it another name or key, and the records of an invalid row may lack either.
+     */
+    boolean isOtherEvent(Headers other) {
+        Optional<String> name = header(HeaderName.CE_TYPE).filter(RowFacts::isValidName);
+        Optional<String> otherName = other.text(HeaderName.CE_TYPE).filter(RowFacts::isValidName);
+        return kind.equals(Topics.EVENTS)
+                && name.isPresent()
+                && otherName.isPresent()
+                && !isKeyErased
+                && received().isEmpty()
+                && !(name.equals(otherName)
+                        && header(HeaderName.CE_PARTITIONKEY)
+                                .orElse("")
+                                .equals(other.text(HeaderName.CE_PARTITIONKEY).orElse("")));
+    }
+
+    private static boolean isValidName(String name) {
+        return RowName.event(name).name().isPresent();
+    }
+
+    /** @param sharing the copies of all rows with this id, because an inbox row's error may quote any of them */
+    RowTrace.Row redact(Secrets secrets, Contracts contracts, boolean wantsPayload, List<StoredEvent> sharing) {
         boolean withPayload = wantsPayload && !isRemoved;
         // Rows that share an id can differ in name.
-        SecretPaths paths = copies.stream()
+        SecretPaths paths = sharing.stream()
                 .map(copy -> copy.headers().text(HeaderName.CE_TYPE).orElse(""))
                 .map(name -> kind.equals(Topics.COMMANDS) ? secrets.ofCommand(name) : secrets.ofEvent(name))
                 .reduce(SecretPaths.NONE, SecretPaths::merge);
@@ -151,7 +180,7 @@ final class RowFacts {
         List<RowTrace.Delivery> deliveries = new ArrayList<>();
         channels.forEach((name, facts) -> {
             RowProgress progress = facts.progress;
-            for (StoredEvent copy : copies) {
+            for (StoredEvent copy : sharing) {
                 progress = progress.withError(mask(copy, paths, progress.error()));
             }
             if (lacksSecrets && !progress.error().isEmpty()) {

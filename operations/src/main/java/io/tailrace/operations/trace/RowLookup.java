@@ -133,17 +133,23 @@ public final class RowLookup implements AutoCloseable {
      * Traces many rows together, without payloads, whole errors and the time of their capture.
      *
      * @param records the raw events that the caller has read, by id
+     * @param keys by id, the ordering keys that the caller means, in case that several events share the id
      */
-    public List<RowTrace> traceAll(Collection<String> ids, Map<String, RawEvents.Seen> records, Deadline deadline) {
+    public List<RowTrace> traceAll(
+            Collection<String> ids,
+            Map<String, RawEvents.Seen> records,
+            Map<String, Set<String>> keys,
+            Deadline deadline) {
         // In the order of their ids, the rows lie in the order of the topics.
         Map<String, FoundRows> all = new TreeMap<>();
         ids.stream().map(FoundRows::new).forEach(found -> all.put(found.id, found));
+        all.forEach((id, found) -> found.keys.addAll(keys.getOrDefault(id, Set.of())));
         addRows(all);
         for (DeadLetter letter : deadLetters()) {
             Optional.ofNullable(all.get(letter.rowId())).ifPresent(found -> found.addLetter(letter, false));
         }
         all.forEach((id, found) -> Optional.ofNullable(records.get(id)).ifPresent(seen -> {
-            RowFacts row = found.row(seen.source(), Topics.EVENTS);
+            RowFacts row = found.event(seen.source(), seen.headers());
             row.copies.add(new StoredEvent(seen.headers(), null));
             row.capturedAt = Optional.of(seen.capturedAt());
         }));
@@ -227,7 +233,7 @@ public final class RowLookup implements AutoCloseable {
                             .anyMatch(source -> source.ceSource().equals(row.source));
             RowFacts.Channel own = row.channel(row.kind);
             if (row.kind.equals(Topics.EVENTS)) {
-                FoundRows.addSubscriptions(config, row, isRead ? RowState.UNRECORDED : RowState.UNKNOWN);
+                found.addSubscriptions(config, row, isRead ? RowState.UNRECORDED : RowState.UNKNOWN);
             } else if (isRead && own.progress.state() == RowState.UNKNOWN) {
                 own.progress = own.progress.with(RowState.UNKNOWN, RowProgress.NOT_IN_TABLE);
             }
@@ -237,7 +243,7 @@ public final class RowLookup implements AutoCloseable {
         return new RowTrace(
                 found.id,
                 found.rows.stream()
-                        .map(row -> row.redact(secrets, contracts, withPayload))
+                        .map(row -> row.redact(secrets, contracts, withPayload, found.copiesLike(row)))
                         .toList(),
                 gaps.list());
     }

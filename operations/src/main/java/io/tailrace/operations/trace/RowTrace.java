@@ -9,7 +9,7 @@ import java.util.Optional;
  * The delivery history of the event or command with a given id, as {@code tailrace trace} and the console show it.
  * Contains no secrets.
  *
- * @param rows usually one; sources, and an event and a command, can share an id
+ * @param rows usually one; sources, an event and a command, and events with different names or keys can share an id
  * @param gaps what could not be read, and why
  */
 public record RowTrace(String id, List<Row> rows, List<String> gaps) {

@@ -19,8 +19,10 @@ public record StoredDelivery(String id, RowTrace.Delivery delivery) {
                 .addTo(all, RowFacts.MAX_PAYLOAD_BYTES, new ArrayList<>());
         return all.values().stream()
                 .flatMap(found -> found.rows.stream()
-                        .flatMap(row ->
-                                row.redact(config.redact().secrets(), Contracts.NONE, false).deliveries().stream())
+                        .flatMap(row -> row
+                                .redact(config.redact().secrets(), Contracts.NONE, false, found.copiesLike(row))
+                                .deliveries()
+                                .stream())
                         .filter(delivery -> delivery.channel().equals(channel))
                         .map(delivery -> new StoredDelivery(found.id, delivery)))
                 .toList();

@@ -30,14 +30,15 @@ import java.sql.SQLException;
 import java.time.Instant;
 import java.time.OffsetDateTime;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
-import java.util.function.Function;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Queries one source's tables for the events and commands being traced, and for ordering keys with waiting rows. Every
@@ -61,8 +62,9 @@ final class TableRows {
                    CASE WHEN pg_column_size(payload) <= ${max_bytes} THEN left(payload::text, ${max_bytes} + 1) END AS payload,
                    substr(payload_binary, 1, ${max_bytes} + 1) AS payload_binary,
                    CASE WHEN octet_length(headers::text) <= ${max_bytes} THEN headers END AS headers
-            FROM unnest(?::uuid[]) AS given (wanted),
-                 LATERAL (SELECT * FROM ${table} WHERE id = wanted ORDER BY ${written} LIMIT 2) stored""";
+            FROM unnest(?::uuid[], ?::text[]) AS given (wanted, wanted_key),
+                 LATERAL (SELECT * FROM ${table} WHERE id = wanted AND (wanted_key IS NULL OR coalesce(ordering_key, '') = wanted_key)
+                          ORDER BY ${written} LIMIT 5) stored""";
 
     /** Gives commands and inbox rows the same columns, as {@code r}. */
     private static final String COMMANDS =
@@ -134,26 +136,20 @@ final class TableRows {
         if (uuids.isEmpty()) {
             return;
         }
-        Function<String, Sql.RowMapper<RowFacts>> rowOf = kind ->
-                found -> Objects.requireNonNull(all.get(found.getString("id"))).row(config.ceSource(), kind);
         List<RowFacts> events = read("reading a row", connection -> {
             Array ids = Sql.array(connection, "uuid", uuids, id -> id);
-            List<RowFacts> stored = readContent(connection, Topics.EVENTS, ids, maxBytes, rowOf.apply(Topics.EVENTS));
-            readContent(connection, Topics.COMMANDS, ids, maxBytes, rowOf.apply(Topics.COMMANDS));
+            List<RowFacts> stored = readContent(connection, Topics.EVENTS, maxBytes, all);
+            readContent(connection, Topics.COMMANDS, maxBytes, all);
             StateSql states = StateSql.read(connection, tables);
             for (String channel : KafkaProgress.executorChannels(config)) {
-                readStates(
-                        connection,
-                        channel,
-                        ids,
-                        states,
-                        rowOf.apply(channel.equals(Topics.COMMANDS) ? channel : Topics.EVENTS));
+                readStates(connection, channel, ids, states, all);
             }
             return stored;
         });
-        if (events.stream().anyMatch(event -> event.copies.size() > 1)) {
-            gaps.add("Several events of %s share this id; their steps cannot be told apart."
-                    .formatted(config.ceSource()));
+        if (events.stream().anyMatch(event -> event.tableRows > 1)) {
+            gaps.add(
+                    "Several events of %s share an id, a name and a key, so their steps cannot be told apart. A subscription handles only one of them; if they differ, tailrace verify lists the others."
+                            .formatted(config.ceSource()));
         }
     }
 
@@ -240,8 +236,8 @@ final class TableRows {
         return Sql.list(connection, sql, mapper, parameters.toArray());
     }
 
-    private List<RowFacts> readContent(
-            Connection connection, String kind, Array ids, int max, Sql.RowMapper<RowFacts> rowOf) throws SQLException {
+    private List<RowFacts> readContent(Connection connection, String kind, int max, Map<String, FoundRows> all)
+            throws SQLException {
         NamedSql columns = kind.equals(Topics.EVENTS)
                 ? NamedSql.of(tables)
                         .with("table", tables.qualified(tables.outbox()))
@@ -251,7 +247,6 @@ final class TableRows {
                 : WorkTable.COMMANDS.sql(tables).with("written", "created_at").with("version", "NULL");
         String sql = columns.with("max_bytes", max).fill(CONTENT);
         Sql.RowMapper<RowFacts> content = found -> {
-            RowFacts row = rowOf.map(found);
             Bytes payload = HeadersColumn.parse(found.getString("headers")).isReadable()
                     ? OutboxReader.readPayload(found)
                     : null;
@@ -259,21 +254,47 @@ final class TableRows {
             HeadersColumn.everyString(found.getString("headers"))
                     .entries()
                     .forEach(entry -> headers.add(entry.key(), entry.value()));
+            FoundRows ofId = Objects.requireNonNull(all.get(found.getString("id")));
+            RowFacts row = kind.equals(Topics.EVENTS)
+                    ? ofId.event(config.ceSource(), headers.build())
+                    : ofId.row(config.ceSource(), kind);
+            row.tableRows++;
             row.channel(row.kind).step(RowTrace.Step.Kind.WRITTEN, "Written to the table", time(found, "written"));
             row.copies.add(
                     new StoredEvent(headers.build(), payload == null || payload.length() > max ? null : payload));
             return row;
         };
-        return Sql.list(connection, sql, content, ids);
+        List<UUID> ids = new ArrayList<>();
+        List<@Nullable String> keys = new ArrayList<>();
+        for (FoundRows found : all.values()) {
+            // A key that was listed for an event must not hide a command with the same id.
+            boolean isAnyKey = found.keys.isEmpty() || kind.equals(Topics.COMMANDS);
+            for (String key : isAnyKey ? Collections.<@Nullable String>singleton(null) : found.keys) {
+                found.uuid.ifPresent(id -> {
+                    ids.add(id);
+                    keys.add(key);
+                });
+            }
+        }
+        return Sql.list(
+                connection,
+                sql,
+                content,
+                connection.createArrayOf("uuid", ids.toArray()),
+                connection.createArrayOf("text", keys.toArray()));
     }
 
     private void readStates(
-            Connection connection, String channel, Array ids, StateSql states, Sql.RowMapper<RowFacts> rowOf)
+            Connection connection, String channel, Array ids, StateSql states, Map<String, FoundRows> all)
             throws SQLException {
         Map<String, List<WaitingKey>> queues = new HashMap<>();
         String selection = "found AS (SELECT * FROM r WHERE id = ANY (?)) SELECT";
         query(connection, states, channel, selection, List.of(ids), found -> {
-            RowFacts.Channel facts = readState(found, rowOf.map(found), channel, states.limits());
+            Optional<RowFacts> row = rowOfState(found, channel, Objects.requireNonNull(all.get(found.getString("id"))));
+            if (row.isEmpty()) {
+                return false;
+            }
+            RowFacts.Channel facts = readState(found, row.get(), channel, states.limits());
             RowState state = facts.progress.state();
             String key = found.getString("ce_partitionkey");
             // A scheduled command joins its key's queue only when it is due.
@@ -296,8 +317,20 @@ final class TableRows {
                 // The key has moved on between the two statements.
                 facts.progress = facts.progress.with(RowState.DUE);
             }
-            return facts;
+            return true;
         });
+    }
+
+    private Optional<RowFacts> rowOfState(ResultSet state, String channel, FoundRows found) throws SQLException {
+        if (channel.equals(Topics.COMMANDS)) {
+            return Optional.of(found.row(config.ceSource(), channel));
+        }
+        boolean mayBeErased = state.getString("ce_partitionkey") == null
+                && RowState.CANCELLED.name().equals(state.getString("state"));
+        Headers headers = (mayBeErased ? Headers.builder() : headerColumns(state)).build();
+        Optional<RowFacts> event = found.eventOfInboxRow(config.ceSource(), channel, headers);
+        event.filter(row -> row.copies.isEmpty()).ifPresent(row -> row.isKeyErased = mayBeErased);
+        return event;
     }
 
     private static RowFacts.Channel readState(ResultSet found, RowFacts row, String channel, LimitView limits)
@@ -305,6 +338,9 @@ final class TableRows {
         RowFacts.Channel facts = row.channel(channel);
         facts.progress = progress(found, channel, limits);
         RowState state = facts.progress.state();
+        if (state == RowState.COMPLETED && row.tableRows > 1) {
+            facts.progress = facts.progress.with(state, "for only one of the events with this id");
+        }
         if (row.copies.isEmpty()) {
             row.copies.add(new StoredEvent(headerColumns(found).build(), null));
         }

@@ -129,7 +129,8 @@ final class TopicFacts {
                 Optional.of(row.header(HeaderName.CE_PARTITIONKEY).orElse(found.id)),
                 from,
                 headers -> found.isRow(headers)
-                        && headers.text(HeaderName.CE_SOURCE).orElse("").equals(row.source));
+                        && headers.text(HeaderName.CE_SOURCE).orElse("").equals(row.source)
+                        && !row.isOtherEvent(headers));
     }
 
     private static Instant start(FoundRows found, RowFacts row) {

@@ -1,12 +1,16 @@
 package io.tailrace.operations.verify;
 
+import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.header.Received;
 import io.tailrace.contract.header.VerbatimHeaders;
 import io.tailrace.contract.name.Topics;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One observation about a row id, from a table or a topic. It holds no payload. Times are epoch milliseconds.
@@ -46,8 +50,32 @@ record Fact(
     /** Tells apart the rows that share an id. */
     record InsertTime(long micros) implements Detail {}
 
-    /** A digest of a record's name, key and value. */
-    record Content(long digest) implements Detail {}
+    /** A digest of an event. Its upper half covers name and ordering key, and its lower half version, tenant and value. */
+    record Content(long digest) implements Detail {
+
+        static Content of(Headers headers, int version, byte @Nullable [] value) {
+            CRC32C rest = checksum(Integer.toString(version), text(headers, HeaderName.CE_TENANTID));
+            if (value != null) {
+                rest.update(value);
+            }
+            CRC32C head = checksum(text(headers, HeaderName.CE_TYPE), text(headers, HeaderName.CE_PARTITIONKEY));
+            return new Content((head.getValue() << Integer.SIZE) | rest.getValue());
+        }
+
+        boolean hasNameAndKey(String name, String key) {
+            return digest >>> Integer.SIZE == checksum(name, key).getValue();
+        }
+
+        private static String text(Headers headers, HeaderName name) {
+            return headers.text(name).orElse("");
+        }
+
+        private static CRC32C checksum(String first, String second) {
+            CRC32C checksum = new CRC32C();
+            checksum.update((first + '\0' + second + '\0').getBytes(StandardCharsets.UTF_8));
+            return checksum;
+        }
+    }
 
     /** A hash of a row's key in a state store. */
     record StoreKey(long hash) implements Detail {}

@@ -13,6 +13,7 @@ import java.util.UUID;
  * @param since when the row was inserted or committed
  * @param copies how often a doubled event exists; 0 for a missing row
  * @param rawPartition with {@code rawOffset}, the raw record of an event that was not delivered; otherwise -1
+ * @param content tells apart the skipped events that share an id; otherwise 0
  */
 public record Finding(
         String channel,
@@ -24,7 +25,8 @@ public record Finding(
         Instant since,
         int copies,
         int rawPartition,
-        long rawOffset) {
+        long rawOffset,
+        long content) {
 
     /** What went wrong, which determines the remedy. */
     public enum Fault {
@@ -38,6 +40,8 @@ public record Finding(
         NO_DEAD_LETTER,
         /** A subscription has passed an event without handling it. */
         SKIPPED,
+        /** A subscription skips an event, because its inbox has the id for a different event. */
+        SHARED_ID,
         /** An event has arrived without the payload that its transaction committed. */
         NO_PAYLOAD,
         /** Like {@link #NOT_CAPTURED}, but a recovery would also publish later events whose raw records were deleted. */
@@ -62,11 +66,12 @@ public record Finding(
                 Instant.ofEpochMilli(Math.min(row.committed(), row.time())),
                 copies,
                 hasRaw ? row.partition() : -1,
-                hasRaw ? row.offset() : -1);
+                hasRaw ? row.offset() : -1,
+                fault == Fault.SHARED_ID ? ((Fact.Content) row.detail()).digest() : 0);
     }
 
     Finding with(Fault other) {
-        return new Finding(channel, id, name, key, other, evidence, since, copies, rawPartition, rawOffset);
+        return new Finding(channel, id, name, key, other, evidence, since, copies, rawPartition, rawOffset, content);
     }
 
     public Verdict verdict() {
@@ -78,8 +83,8 @@ public record Finding(
         return fault != Fault.NOT_DISPATCHED || channel.equals(Topics.COMMANDS);
     }
 
-    /** What an operator accepts about this row. A further copy changes it, and so is reported again. */
+    /** What an operator accepts about this row. A further copy, or a further event with its id, is reported again. */
     String acceptance() {
-        return channel + "/" + verdict().text() + "/" + copies;
+        return channel + "/" + verdict().text() + "/" + (fault == Fault.SHARED_ID ? Long.toHexString(content) : copies);
     }
 }

@@ -1,6 +1,7 @@
 package io.tailrace.operations.verify;
 
 import io.tailrace.contract.name.Topics;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The state of a command or an inbox row, as its table shows it.
@@ -10,8 +11,16 @@ import io.tailrace.contract.name.Topics;
  * @param isAnnounced whether Kafka has taken the request for its dead letter
  * @param reason why it waits
  * @param limit the name of the limit for which it waits; otherwise empty
+ * @param entry null for a command
  */
-record HandledRow(String status, long version, boolean isPlaced, boolean isAnnounced, Wait reason, String limit) {
+record HandledRow(
+        String status,
+        long version,
+        boolean isPlaced,
+        boolean isAnnounced,
+        Wait reason,
+        String limit,
+        @Nullable InboxEntry entry) {
 
     enum Wait {
         /** The table shows no reason, so something in Kafka must bring a pending row to an executor. */

@@ -4,9 +4,16 @@ import io.tailrace.contract.name.Topics;
 import io.tailrace.operations.verify.Fact.Kind;
 import io.tailrace.operations.verify.Finding.Fault;
 import io.tailrace.operations.verify.VerifyReport.Gap;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
@@ -76,13 +83,7 @@ final class HandlerJudge {
                                 && fact.channel().equals(Topics.EVENTS))
                         .findFirst());
         return switch (row.status()) {
-            case "COMPLETED" ->
-                subscription != null && isIdReused(facts, subscription)
-                        ? Outcome.noted(
-                                channel,
-                                Verdict.DELIVERED,
-                                "handled, but a different event with the same id was skipped. Give each event an id of its own")
-                        : Outcome.of(channel, Verdict.DELIVERED);
+            case "COMPLETED" -> Outcome.of(channel, Verdict.DELIVERED);
             case "CANCELLED" -> Outcome.cleared(channel, facts, "");
             case "DEAD" ->
                 row.isAnnounced()
@@ -96,16 +97,57 @@ final class HandlerJudge {
         };
     }
 
-    /** Whether the application has inserted several events under this id, which differ in name, key or payload. */
-    private static boolean isIdReused(List<Fact> facts, SubscriptionHistory subscription) {
-        List<Fact> inserted = Fact.select(facts, Kind.RAW);
-        return inserted.size() > 1
-                && inserted.stream()
-                                .filter(subscription::takes)
-                                .map(Fact::detail)
-                                .distinct()
-                                .count()
-                        > 1;
+    /**
+     * Judges an id that several events may have. Each content is one event, and the inbox row stands for only one of them.
+     *
+     * @param known the contents of the row's event; empty if it is no longer stored
+     */
+    List<Outcome> judgeShared(String channel, Fact subject, List<Fact> facts, HandledRow row, Set<Fact.Content> known) {
+        List<Fact> owed = owedCopies(channel, facts);
+        Set<? extends Fact.Detail> handled = known.isEmpty() ? presumeHandled(owed, row) : known;
+        List<Fact> inWindow =
+                owed.stream().filter(copy -> context.isInWindow(copy.time())).toList();
+        Map<Fact.Detail, Fact> skipped = new LinkedHashMap<>();
+        inWindow.stream()
+                .filter(copy -> !handled.contains(copy.detail()))
+                .forEach(copy -> skipped.putIfAbsent(copy.detail(), copy));
+        List<Outcome> outcomes = new ArrayList<>();
+        boolean isFinishedEarlier = Set.of("COMPLETED", "CANCELLED").contains(row.status())
+                && inWindow.stream().noneMatch(copy -> handled.contains(copy.detail()));
+        if (skipped.isEmpty() || !isFinishedEarlier) {
+            outcomes.add(judge(channel, subject, facts, row));
+        }
+        for (Fact copy : skipped.values()) {
+            String evidence = "was committed at %s and is at %s, but the inbox has its id for a different event"
+                    .formatted(Instant.ofEpochMilli(copy.committed()), copy.location());
+            Finding finding = Finding.of(channel, copy, Fault.SHARED_ID, evidence, 0);
+            outcomes.add(Outcome.wrong(finding, finding.content()));
+        }
+        return outcomes;
+    }
+
+    /** Gives each copy the content of its raw record, because a route may encode the payload. */
+    private List<Fact> owedCopies(String channel, List<Fact> facts) {
+        SubscriptionHistory subscription =
+                Objects.requireNonNull(context.subscriptions().get(channel));
+        Map<Long, Fact.Detail> contents = new HashMap<>();
+        Fact.select(facts, Kind.RAW).forEach(raw -> contents.put(raw.identity(), raw.detail()));
+        return facts.stream()
+                .filter(fact -> fact.isCopy() && fact.identity() != Fact.ANY && contents.containsKey(fact.identity()))
+                .filter(copy -> subscription.takes(copy) && subscription.dutyFor(copy) == SubscriptionHistory.Duty.OWED)
+                .map(copy -> copy.with(Objects.requireNonNull(contents.get(copy.identity()))))
+                .toList();
+    }
+
+    /** Takes the first event that the row does not rule out. An erasure cancels the row, and leaves it no key. */
+    private static Set<Fact.Detail> presumeHandled(List<Fact> owed, HandledRow row) {
+        InboxEntry entry = Objects.requireNonNull(row.entry());
+        boolean mayBeErased = row.status().equals("CANCELLED") && entry.key().isEmpty();
+        return owed.stream()
+                .filter(copy -> mayBeErased || entry.name() == null || entry.hasNameAndKeyOf(copy))
+                .limit(1)
+                .map(Fact::detail)
+                .collect(Collectors.toSet());
     }
 
     private Outcome judgePending(String channel, Fact subject, List<Fact> own, HandledRow row, Optional<Fact> unread) {

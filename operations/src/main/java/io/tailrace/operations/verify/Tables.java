@@ -29,7 +29,7 @@ import java.util.UUID;
 import java.util.function.Consumer;
 
 /**
- * Reads the rows of one source. Each statement is a short transaction of its own, locks no row and reads no payload.
+ * Reads the rows of one source. Each statement is a short transaction of its own, and locks no row.
  * It fails if row security would hide rows. Not thread-safe.
  */
 final class Tables {
@@ -93,8 +93,11 @@ final class Tables {
                                         AND (h.status = 'PENDING' OR h.halts))
                              THEN 'BEHIND'
                         ELSE 'NONE' END,
-                   CASE WHEN starts_with(r.hold, 'limit ') THEN split_part(r.hold, ' ', 2) ELSE '' END
+                   CASE WHEN starts_with(r.hold, 'limit ') THEN split_part(r.hold, ' ', 2) ELSE '' END%6$s
               FROM %3$s r WHERE r.%1$s = ANY (?)""".replace("<missing>", PauseKind.MISSING.text()).replace("<broken>", PauseKind.BROKEN.text());
+
+    private static final String INBOX_ENTRY =
+            ", r.event_name, coalesce(r.ordering_key, ''), coalesce(r.raw_partition, -1), coalesce(r.raw_offset, -1), (date_part('epoch', r.created_at) * 1000)::bigint";
 
     private static final String NEVER_DUE = "greatest(r.run_at, r.not_before) = 'infinity' THEN 'NEVER_DUE'";
 
@@ -227,13 +230,14 @@ final class Tables {
         // The name of a subscription has only letters, digits, '_' and '-'.
         String pauses = "%s('%s')".formatted(config.source().tables().qualified("held_names"), channel);
         String sql = channel.equals(Topics.COMMANDS)
-                ? STATES.formatted("id", NEVER_DUE, commands, "", pauses)
+                ? STATES.formatted("id", NEVER_DUE, commands, "", pauses, "")
                 : STATES.formatted(
                                 "event_id",
                                 REOPENED,
                                 config.source().tables().qualified(TableNames.DELIVERY),
                                 "h.subscription = r.subscription AND h.source = r.source AND",
-                                pauses)
+                                pauses,
+                                INBOX_ENTRY)
                         + " AND r.subscription = '" + channel + "'";
         Map<UUID, HandledRow> states = new HashMap<>();
         queryByIds(
@@ -246,10 +250,15 @@ final class Tables {
                                         row.getBoolean(4),
                                         row.getBoolean(5),
                                         HandledRow.Wait.valueOf(row.getString(6)),
-                                        row.getString(7))),
+                                        row.getString(7),
+                                        channel.equals(Topics.COMMANDS) ? null : toEntry(row))),
                         ids)
                 .forEach(each -> states.put(each.getKey(), each.getValue()));
         return states;
+    }
+
+    private static InboxEntry toEntry(ResultSet row) throws SQLException {
+        return new InboxEntry(row.getString(8), row.getString(9), row.getInt(10), row.getLong(11), row.getLong(12));
     }
 
     /** The faults of tables that were moved in. A row that their trigger has not copied leaves no other trace. */
@@ -325,7 +334,8 @@ final class Tables {
         return ROWS.formatted("r.command_name", "1", "r.created_at", "true", "r.status = 'COMPLETED'", commands);
     }
 
-    private String inserted() throws SQLException {
+    /** Returns the expression for the insert time of the outbox row {@code r}. */
+    String inserted() throws SQLException {
         return insertTimes().map(INSERTED::formatted).orElse("r.occurred_at");
     }
 

@@ -131,7 +131,7 @@ final class Tally {
         Finding finding = outcome.finding();
         if (finding != null) {
             suspicions.add(Suspicion.of(finding, outcome.version()));
-            needsEngine |= !Set.of(Fault.DOUBLED, Fault.NOT_DELIVERED, Fault.SKIPPED, Fault.NO_PAYLOAD)
+            needsEngine |= !Set.of(Fault.DOUBLED, Fault.NOT_DELIVERED, Fault.SKIPPED, Fault.SHARED_ID, Fault.NO_PAYLOAD)
                     .contains(finding.fault());
         }
     }

@@ -32,14 +32,11 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.stream.Stream;
-import java.util.zip.CRC32C;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.AuthorizationException;
@@ -193,7 +190,7 @@ final class TopicEvidence {
                     if (!isAction) {
                         Kind kind = Kind.ofRaw(channel, headers);
                         fact(kind, channel, record, headers).ifPresent(fact -> {
-                            round.add(fact.with(contentOf(fact, record)));
+                            round.add(fact.with(Fact.Content.of(headers, fact.version(), record.value())));
                             if (channel.equals(Topics.EVENTS)) {
                                 destinations.addRoutesOf(fact);
                             }
@@ -390,7 +387,7 @@ final class TopicEvidence {
             boolean isResent = headers.text(HeaderName.LATE).isPresent()
                     && headers.text(HeaderName.REPLAY_ID).isEmpty();
             fact(isResent ? Kind.RESENT_COPY : Kind.COPY, Topics.EVENTS, record, headers)
-                    .ifPresent(fact -> round.add(fact.with(contentOf(fact, record))));
+                    .ifPresent(fact -> round.add(fact.with(Fact.Content.of(headers, fact.version(), record.value()))));
             noteHistory(record, headers);
             if (record.value() == null || record.value().length == 0) {
                 fact(Kind.EMPTY_COPY, Topics.EVENTS, record, headers).ifPresent(round::add);
@@ -443,11 +440,5 @@ final class TopicEvidence {
                 .flatMap(seq -> Place.parse(isRaw ? seq + ":" + record.offset() : seq))
                 .map(place -> (place.packed() * 0x9E3779B97F4A7C15L + key.hashCode()) | Long.MIN_VALUE)
                 .orElse(Fact.ANY);
-    }
-
-    private static Fact.Content contentOf(Fact fact, ConsumerRecord<byte[], byte[]> record) {
-        CRC32C checksum = new CRC32C();
-        Stream.of(record.key(), record.value()).filter(Objects::nonNull).forEach(checksum::update);
-        return new Fact.Content(((long) fact.name().hashCode() << Integer.SIZE) | checksum.getValue());
     }
 }

@@ -309,15 +309,17 @@ public final class Verifier {
         progress.stage("comparing");
         LongAdder judged = new LongAdder();
         return withTables(tables -> {
-            round.drain(facts -> {
-                Map<UUID, List<Fact>> byId = facts.stream().collect(Collectors.groupingBy(Fact::id));
-                judgeBatch(round, byId, StoredPayload.read(tables, facts), tables, context, removed)
-                        .forEach((id, outcomes) ->
-                                tally.add(round, id, outcomes, accepted(byId.getOrDefault(id, List.of()))));
-                judged.add(byId.size());
-                progress.afterRows(byId.size());
-                progress.tick(() -> Plural.of(judged.sum(), "id"));
-            });
+            try (SharedIds shared = new SharedIds(config, round, tables, progress)) {
+                round.drain(facts -> {
+                    Map<UUID, List<Fact>> byId = facts.stream().collect(Collectors.groupingBy(Fact::id));
+                    judgeBatch(round, byId, StoredPayload.read(tables, facts), tables, context, removed, shared)
+                            .forEach((id, outcomes) ->
+                                    tally.add(round, id, outcomes, accepted(byId.getOrDefault(id, List.of()))));
+                    judged.add(byId.size());
+                    progress.afterRows(byId.size());
+                    progress.tick(() -> Plural.of(judged.sum(), "id"));
+                });
+            }
             return topics;
         });
     }
@@ -348,7 +350,8 @@ public final class Verifier {
             Map<UUID, StoredPayload> payloads,
             Tables tables,
             JudgingContext context,
-            RemovedCopies removed)
+            RemovedCopies removed,
+            SharedIds shared)
             throws SQLException {
         EventJudge events = new EventJudge(context, config.topicNames().rawEvents());
         HandlerJudge handlers = new HandlerJudge(context, config.topicNames().rawCommands());
@@ -374,8 +377,17 @@ public final class Verifier {
                         .filter(id -> !HandlerJudge.wasCompleted(channel, byId.getOrDefault(id, List.of())))
                         .toList();
                 Map<UUID, HandledRow> rows = tables.states(channel, open);
-                subjects.forEach((id, subject) -> Objects.requireNonNull(outcomes.get(id))
-                        .add(handlers.judge(channel, subject, byId.getOrDefault(id, List.of()), rows.get(id))));
+                Map<UUID, Set<Fact.Content>> inDoubt = shared.read(channel, rows, byId);
+                subjects.forEach((id, subject) -> {
+                    List<Fact> facts = byId.getOrDefault(id, List.of());
+                    HandledRow row = rows.get(id);
+                    Set<Fact.Content> known = inDoubt.get(id);
+                    Objects.requireNonNull(outcomes.get(id))
+                            .addAll(
+                                    row == null || known == null
+                                            ? List.of(handlers.judge(channel, subject, facts, row))
+                                            : handlers.judgeShared(channel, subject, facts, row, known));
+                });
             }
         }
         return outcomes;

@@ -23,7 +23,7 @@ import java.util.stream.Stream;
  *
  * <table>
  * <caption>Keys</caption>
- * <tr><td>{@code accepted/<id>/<channel>/<verdict>/<copies>}</td><td>the operator who accepted a finding</td></tr>
+ * <tr><td>{@code accepted/<id>/<channel>/<verdict>/<copies>}</td><td>the operator who accepted a finding; a digest replaces the copies of an event that shares its id</td></tr>
  * <tr><td>{@code repaired/<time>/<table>}</td><td>the operator who accepted {@link MissedRows}</td></tr>
  * <tr><td>{@code cursor}</td><td>where upkeep's next pass begins, and {@code held} if rows there are unjudged</td></tr>
  * <tr><td>{@code alarm}</td><td>the wrong rows that upkeep has found</td></tr>

@@ -13,7 +13,8 @@
  *   <li>the raw topics, the router's changelogs, the dead letters, the retry and redelivery topics, the audit feed and
  *       the destinations, each from the start of the window to its end;
  *   <li>the status of the commands and inbox rows that it has met, except commands that it found completed in step 1;
- *   <li>for each event that was captured without a payload, whether its row has one.
+ *   <li>for each event that was captured without a payload, whether its row has one;
+ *   <li>for each inbox row that may stand for another event with the same id, that event.
  * </ol>
  *
  * <p>Upkeep pauses between small steps. It notes the topics' ends before step 3, in the same order, and reads only up to

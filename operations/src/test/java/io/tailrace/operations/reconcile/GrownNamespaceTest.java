@@ -106,7 +106,7 @@ class GrownNamespaceTest {
     @Test
     void resendsAnOldEventToItsKeysPresentPartition(Stack stack) {
         Finding lost = new Finding(
-                Topics.EVENTS, id(PLACES.get(1)), "", KEY, Finding.Fault.NOT_DELIVERED, "", Instant.EPOCH, 0, 0, 1);
+                Topics.EVENTS, id(PLACES.get(1)), "", KEY, Finding.Fault.NOT_DELIVERED, "", Instant.EPOCH, 0, 0, 1, 0);
         VerifyReport.Reach reach = new VerifyReport.Reach(Instant.EPOCH, Map.of(), 0, true);
         try (EventResender resender = new EventResender(config)) {
             resender.run(() ->

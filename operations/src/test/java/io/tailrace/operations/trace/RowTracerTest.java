@@ -95,11 +95,11 @@ class RowTracerTest {
         kafka.write(List.of(
                 waiting(1, new RowStatus(io.tailrace.broker.store.RowState.WAITING, 1, 5_000, 2, 0, null)),
                 waiting(2, RowStatus.FRESH),
-                raw(3, "sales.paid", "k")));
+                raw(3, "sales.order-placed", "k")));
         kafka.add("billing", id(3), "k", "inline", PAYLOAD);
         tables.insertInbox("billing", 3, "k", 3, "NULL", 0);
         tables.insertInbox("billing", 4, "k", 4, "NULL", 1);
-        tables.updateInbox(3, "status = 'DEAD', halts = true");
+        tables.updateInbox(3, "event_name = 'sales.order-placed', status = 'DEAD', halts = true");
         RowTracer tracer = tracer(config.of(List.of(source("absent"), config.source())));
 
         assertThat(lines(tracer.keys(Optional.empty(), Optional.empty())))

@@ -36,10 +36,10 @@ import org.junit.jupiter.api.TestFactory;
 class HandlerJudgeTest {
 
     private static final HandledRow PENDING = pending(Wait.NONE);
-    private static final HandledRow COMPLETED = new HandledRow("COMPLETED", 1, true, false, Wait.NONE, "");
-    private static final HandledRow CANCELLED = new HandledRow("CANCELLED", 1, true, false, Wait.NONE, "");
-    private static final HandledRow DEAD = new HandledRow("DEAD", 1, true, true, Wait.NONE, "");
-    private static final HandledRow DEAD_UNANNOUNCED = new HandledRow("DEAD", 1, true, false, Wait.NONE, "");
+    private static final HandledRow COMPLETED = new HandledRow("COMPLETED", 1, true, false, Wait.NONE, "", null);
+    private static final HandledRow CANCELLED = new HandledRow("CANCELLED", 1, true, false, Wait.NONE, "", null);
+    private static final HandledRow DEAD = new HandledRow("DEAD", 1, true, true, Wait.NONE, "", null);
+    private static final HandledRow DEAD_UNANNOUNCED = new HandledRow("DEAD", 1, true, false, Wait.NONE, "", null);
 
     // spotless:off
 
@@ -128,7 +128,7 @@ class HandlerJudgeTest {
     // spotless:on
 
     private static HandledRow pending(Wait reason) {
-        return new HandledRow("PENDING", 1, true, false, reason, "");
+        return new HandledRow("PENDING", 1, true, false, reason, "", null);
     }
 
     /** A pending or dead row from before the window. */

@@ -214,6 +214,10 @@ record VerifyPrinter(ResultPrinter output, boolean namesSource, String window) {
                     executors and reset their group to the offset above instead; the inbox drops what was handled.""",
                         "tailrace reconcile --subscription %s --since %s --until %s%s"
                                 .formatted(group.subscription(), first, end, source));
+            case SHARED_ID -> new Remedy("""
+                    A subscription handles each id once, so make the application give each event its own id. Insert the skipped
+                    events again with new ids; every consumer of their topics then receives them again. Then accept the
+                    skipped ones. This accepts all missing rows, so mend any others first:""", "tailrace verify " + window + source + " --accept missing");
             case NO_PAYLOAD -> new Remedy("""
                     Only the outbox has these payloads. Insert the events again with new ids, because consumers drop an id
                     that they know. Then accept the empty ones. This accepts all missing rows, so mend any others first:""", "tailrace verify " + window + source + " --accept missing");

@@ -186,7 +186,8 @@ final class RowDetails {
             case DELIVERED, COMPLETED -> Tone.GOOD;
             case DEAD, STOPPED -> Tone.BAD;
             case RETRYING, UNDELIVERABLE, PAUSED, LIMITED, BLOCKED -> Tone.WARN;
-            case UNKNOWN, UNROUTED, PASSED, UNRECORDED, DUE, RUNNING, SCHEDULED, EXPIRED, CANCELLED -> Tone.MUTED;
+            case UNKNOWN, UNROUTED, PASSED, UNRECORDED, SKIPPED, DUE, RUNNING, SCHEDULED, EXPIRED, CANCELLED ->
+                Tone.MUTED;
         };
     }
 

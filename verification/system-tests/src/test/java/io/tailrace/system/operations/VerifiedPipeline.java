@@ -179,6 +179,13 @@ final class VerifiedPipeline implements AutoCloseable {
                                 .all()));
     }
 
+    /** Whether a subscription has finished the record at this offset of {@link #sales}. */
+    boolean hasRead(String subscription, long offset) {
+        OffsetAndMetadata next =
+                AdminCalls.committedOffsets(admin, executorGroup(subscription)).get(new TopicPartition(sales, 0));
+        return next != null && next.offset() > offset;
+    }
+
     String executorGroup(String channel) {
         return parts.config()
                 .namespace()
