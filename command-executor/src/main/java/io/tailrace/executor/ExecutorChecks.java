@@ -7,7 +7,9 @@ import io.tailrace.executor.endpoint.Endpoints;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.handler.SeparateTransactions;
 import io.tailrace.executor.inbound.Receiver;
+import io.tailrace.executor.jdbc.JoiningDataSource;
 import io.tailrace.executor.payload.RoundTrip;
+import io.tailrace.executor.schedule.DeclaredSchedules;
 import io.tailrace.executor.webhook.AddressGuard;
 import io.tailrace.executor.webhook.WebhookHandler;
 import java.time.Clock;
@@ -32,6 +34,15 @@ public final class ExecutorChecks {
         checks.add(() -> requireConfigured(DeclaredSettings.apply(config, handlers), handlers));
         checks.add(() -> Receiver.requireRegistry(config));
         return checks;
+    }
+
+    /** Checks what depends on all sources. Call it before the configuration is split by source. */
+    public static void requireSources(TailraceConfig config, Handlers handlers) {
+        if (config.sources().size() > 1 && handlers.transactions().orElse(null) instanceof JoiningDataSource) {
+            throw new StartRefused(
+                    "the configuration has several sources, but handlers use one JoiningDataSource: configure its database as the only source");
+        }
+        DeclaredSchedules.requireSources(config, handlers);
     }
 
     /** Returns what does not prevent a start, but keeps rows from running. */

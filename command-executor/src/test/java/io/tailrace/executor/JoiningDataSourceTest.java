@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.zaxxer.hikari.HikariDataSource;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.tailrace.contract.config.ConfigReader;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.executor.handler.CommandContext;
 import io.tailrace.executor.handler.EventHandler;
@@ -18,6 +19,7 @@ import io.tailrace.testkit.Stack;
 import jakarta.persistence.Entity;
 import jakarta.persistence.Id;
 import jakarta.transaction.Transactional;
+import java.io.StringReader;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Savepoint;
@@ -37,6 +39,7 @@ import org.jooq.impl.DSL;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.postgresql.PGConnection;
 
 /** Libraries that open their own transactions on a {@link JoiningDataSource} write in the row's. */
 @RealParts
@@ -145,6 +148,10 @@ class JoiningDataSourceTest {
                 outer.rollback();
                 Sql.run(outer, INSERT, "switched");
                 outer.setAutoCommit(true);
+                var copy = outer.unwrap(PGConnection.class).getCopyAPI();
+                outer.setAutoCommit(false);
+                copy.copyIn("COPY note FROM STDIN", new StringReader("copied and rolled back"));
+                outer.rollback();
                 assertThat(outer.createStatement().getConnection()).isSameAs(outer);
                 assertThat(outer.unwrap(Connection.class)).isSameAs(outer);
             }
@@ -235,6 +242,28 @@ class JoiningDataSourceTest {
         assertThat(fixture.count("SELECT count(DISTINCT xmin::text) FROM tailrace.internal_command"))
                 .isLessThan(60);
         assertThat(notes("")).contains("external", "application");
+    }
+
+    @Test
+    void refusesAPoolWhoseIsolationHandlersWouldLose() {
+        pool.setTransactionIsolation("TRANSACTION_SERIALIZABLE");
+
+        assertThatThrownBy(() -> joining.begin(pool)).hasMessageContaining("set the pool to READ COMMITTED");
+        assertThat(pool.getHikariPoolMXBean().getActiveConnections()).isZero();
+    }
+
+    @Test
+    void refusesSeveralSources() {
+        var config = ConfigReader.readOrThrow(Map.of(
+                "namespace", "shop",
+                "sources",
+                        List.of(
+                                Map.of("database", "shop", "user", "shop"),
+                                Map.of("database", "books", "user", "shop")),
+                "kafka", Map.of("bootstrap-servers", stack.bootstrapServers())));
+
+        assertThatThrownBy(() -> ExecutorChecks.requireSources(config, handlers.build()))
+                .hasMessageContaining("one JoiningDataSource");
     }
 
     @Test

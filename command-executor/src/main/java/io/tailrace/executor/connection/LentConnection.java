@@ -28,6 +28,7 @@ final class LentConnection implements InvocationHandler {
     private final GuardedConnection guarded;
     private boolean autoCommit;
     private boolean readOnly;
+    private boolean isUnwrapped;
     private long statements;
 
     /** The {@link #statementsOfOthers} when the transaction began; null while it has no savepoint. */
@@ -92,10 +93,22 @@ final class LentConnection implements InvocationHandler {
                 requireTransaction("roll back");
                 rollback();
             }
-            case "close" -> close();
+            case "unwrap" -> {
+                Object unwrapped = guarded.invoke(self, method, arguments);
+                isUnwrapped |= !self.equals(unwrapped);
+                return unwrapped;
+            }
+            case "close" -> {
+                close();
+                return null;
+            }
             default -> {
                 return guarded.invoke(self, method, arguments);
             }
+        }
+        // The driver's own objects, such as that for COPY, send their statements unannounced.
+        if (isUnwrapped && !autoCommit) {
+            beforeStatement();
         }
         return null;
     }

@@ -23,7 +23,7 @@ public final class JoiningDataSource implements DataSource, Transactions {
 
     private final DataSource pool;
 
-    /** The mode in which the pool's connections begin, and so the lent ones too. Null until one has been borrowed. */
+    /** The mode in which the pool's connections begin, and so the lent ones too. Null until one has been inspected. */
     private volatile @Nullable Boolean autoCommit;
 
     /** @param pool connects to the source database with the executor's privileges; the application closes it */
@@ -60,21 +60,31 @@ public final class JoiningDataSource implements DataSource, Transactions {
     /** The testing kit runs handlers on the test's connection, without calling {@link #begin}. */
     private boolean beginsInAutoCommit() throws SQLException {
         Boolean known = autoCommit;
-        if (known == null) {
-            try (Connection connection = pool.getConnection()) {
-                known = connection.getAutoCommit();
-            }
-            autoCommit = known;
+        if (known != null) {
+            return known;
         }
-        return known;
+        try (Connection connection = pool.getConnection()) {
+            return inspect(connection);
+        }
+    }
+
+    /** A library does not ask for the level that its pool already has, so the lent connection could not refuse that level. */
+    private boolean inspect(Connection connection) throws SQLException {
+        if (autoCommit == null && connection.getTransactionIsolation() > Connection.TRANSACTION_READ_COMMITTED) {
+            throw new SQLFeatureNotSupportedException(
+                    "the pool of a JoiningDataSource has an isolation level above READ COMMITTED,"
+                            + " which its transactions would lose in a handler; set the pool to READ COMMITTED");
+        }
+        boolean mode = connection.getAutoCommit();
+        autoCommit = mode;
+        return mode;
     }
 
     @Override
     public Transaction begin(DataSource executorPool) throws SQLException {
         Connection connection = pool.getConnection();
         try {
-            boolean before = connection.getAutoCommit();
-            autoCommit = before;
+            boolean before = inspect(connection);
             connection.setAutoCommit(false);
             return new PoolTransaction(connection, before);
         } catch (SQLException | RuntimeException e) {

@@ -11,10 +11,10 @@ import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.engine.CdcEngine;
 import io.tailrace.engine.EngineMetrics;
 import io.tailrace.executor.DeclaredSettings;
+import io.tailrace.executor.ExecutorChecks;
 import io.tailrace.executor.ExecutorPart;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.metrics.ExecutorMetrics;
-import io.tailrace.executor.schedule.DeclaredSchedules;
 import io.tailrace.operations.status.StallWatch;
 import io.tailrace.operations.upkeep.Upkeep;
 import io.tailrace.operations.upkeep.UpkeepMetrics;
@@ -50,7 +50,7 @@ public enum PartType {
                 yield new OutboxRouter(config, metrics, clock);
             }
             case EXECUTOR -> {
-                DeclaredSchedules.requireSources(config, handlers);
+                ExecutorChecks.requireSources(config, handlers);
                 yield MultiSourcePart.of(config, singleSource -> executor(singleSource, handlers, metrics, clock));
             }
         };
