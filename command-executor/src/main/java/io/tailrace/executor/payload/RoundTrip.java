@@ -9,6 +9,7 @@ import io.tailrace.executor.handler.PayloadTypes;
 import io.tailrace.executor.handler.PayloadUnreadable;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -22,7 +23,7 @@ public final class RoundTrip {
     private static final String FIX =
             "use records, a constructor with @JsonCreator or, in Kotlin, jackson-module-kotlin; an interface needs @JsonTypeInfo";
 
-    /** How many objects of a type get the checks that can only warn. */
+    /** How many objects of a type without a handler are read back. */
     private static final int SAMPLES = 100;
 
     private static final ClassValue<AtomicInteger> SAMPLES_LEFT = new ClassValue<>() {
@@ -47,7 +48,7 @@ public final class RoundTrip {
      * Reads a typed event or command back from its JSON. A type without a handler gets only a warning, because its
      * readers may have other types.
      *
-     * @throws IllegalArgumentException if one of the handlers takes the type, and could not read the JSON
+     * @throws IllegalArgumentException if one of the handlers takes the type, and could not read all of the JSON
      */
     public static void check(Handlers handlers, Object payload, String json) {
         Class<?> type = payload.getClass();
@@ -63,8 +64,13 @@ public final class RoundTrip {
         byte[] bytes = json.getBytes(StandardCharsets.UTF_8);
         try {
             Object copy = Payloads.read(bytes, List.of(), codecOf(handlers), type);
-            if (isSample && isHandled) {
-                UnreadFields.lost(bytes, copy, codecOf(handlers)).ifPresent(problem -> warn(type, problem));
+            Optional<String> dropped =
+                    isHandled ? DroppedFields.find(payload, json, copy, codecOf(handlers)) : Optional.empty();
+            if (dropped.isPresent()) {
+                throw new IllegalArgumentException(
+                        "the row is not written, because its handler would not get the value of "
+                                + dropped.get()
+                                + "; use a record, a setter or a constructor with @JsonCreator, or make the field transient if it may be lost");
             }
         } catch (PayloadUnreadable e) {
             if (isHandled) {

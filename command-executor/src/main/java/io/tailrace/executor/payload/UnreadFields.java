@@ -9,13 +9,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Finds the values of a payload that did not reach the object read from it, by writing that object again. */
+/** Finds a stored value whose field the handler's type seems to have renamed, by writing the object that was read again. */
 final class UnreadFields {
 
-    /** The paths that have a value in the payload, and none in the object. */
-    private final List<List<Object>> lost = new ArrayList<>();
-
-    /** Those of them beside which the object has a null field that the payload lacks. */
+    /** The paths that have a value only in the payload, and beside which the object has a null field that the payload lacks. */
     private final List<List<Object>> renamed = new ArrayList<>();
 
     private UnreadFields(byte[] json, Object read, PayloadCodec codec) {
@@ -26,19 +23,12 @@ final class UnreadFields {
         }
     }
 
-    static Optional<String> lost(byte[] json, Object read, PayloadCodec codec) {
-        return describe(new UnreadFields(json, read, codec).lost, "");
-    }
-
     static Optional<String> renamed(byte[] json, Object read, PayloadCodec codec) {
-        return describe(
-                new UnreadFields(json, read, codec).renamed, ", while another field stays null, as after a renaming");
-    }
-
-    private static Optional<String> describe(List<List<Object>> paths, String detail) {
-        return paths.stream()
-                .findFirst()
-                .map(path -> "the value" + Payloads.describePath(path) + " is not read" + detail);
+        return new UnreadFields(json, read, codec)
+                .renamed.stream()
+                        .findFirst()
+                        .map(path -> "the value" + Payloads.describePath(path)
+                                + " is not read, while another field stays null, as after a renaming");
     }
 
     /** Leaves arrays out, because a set may come back in another order. */
@@ -50,11 +40,8 @@ final class UnreadFields {
                     Stream.concat(parent.stream(), Stream.of(field.getKey())).toList();
             if (isSet(read.path(field.getKey()))) {
                 compare(field.getValue(), read.get(field.getKey()), path);
-            } else if (isSet(field.getValue()) && !isAliased(field.getValue(), stored, read)) {
-                lost.add(path);
-                if (hasNewNull) {
-                    renamed.add(path);
-                }
+            } else if (hasNewNull && isSet(field.getValue()) && !isAliased(field.getValue(), stored, read)) {
+                renamed.add(path);
             }
         }
     }

@@ -4,22 +4,22 @@ import java.lang.reflect.AccessibleObject;
 import java.lang.reflect.Field;
 import java.lang.reflect.Method;
 import java.math.BigDecimal;
+import java.util.Collection;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** Reads the {@link OrderingKey} of one type's objects. Thread-safe. */
 final class KeyReader {
 
-    private static final System.Logger LOG = System.getLogger(KeyReader.class.getName());
+    /** How far below a composite key its parts are searched. */
+    private static final int MAX_DEPTH = 5;
 
-    /** What {@code Object.toString()} gives for an array or another object inside a composite key. */
-    private static final Pattern IDENTITY_HASH = Pattern.compile("(\\[[A-Z]|;|\\.[A-Z][\\w$]*)@[0-9a-f]{1,8}[,\\])}]");
+    /** No key is this long, and writing out 1E+999999999 would fill the heap. */
+    private static final int MAX_ZEROS = 1_000;
 
-    private final AtomicBoolean hasWarned = new AtomicBoolean();
     private final String label;
     private final AccessibleObject member;
 
@@ -72,29 +72,66 @@ final class KeyReader {
         if (value == null) {
             throw new IllegalArgumentException(label + " is null, so the row would be unordered; set it first");
         }
-        String key = value.toString();
+        String key = (value instanceof BigDecimal number ? shortest(number) : value).toString();
         // Object.toString() may differ between equal keys, which would lose their order.
         if (key.startsWith(value.getClass().getName() + "@")) {
             throw new IllegalArgumentException("%s is a %s, which has no toString(); use a text, a number or a UUID"
                     .formatted(label, value.getClass().getTypeName()));
         }
-        if (!hasWarned.get() && hasOtherSpellings(value, key) && !hasWarned.getAndSet(true)) {
-            LOG.log(
-                    System.Logger.Level.WARNING,
-                    "Rows can lose their order, because {0} is a {1} whose text can differ for the same key; annotate a method that returns a text, a whole number or a UUID",
-                    label,
-                    value.getClass().getTypeName());
+        Optional<Object> unstable = key.indexOf('@') < 0
+                ? Optional.empty()
+                : withParts(value, MAX_DEPTH)
+                        .filter(part -> key.contains(identityOf(part)))
+                        .findFirst();
+        if (unstable.isPresent()) {
+            throw new IllegalArgumentException(
+                    "%s contains a %s, which has no toString(); annotate a method that returns a text, a number or a UUID"
+                            .formatted(label, unstable.get().getClass().getTypeName()));
         }
         return key;
     }
 
-    /** Whether the same key could give another text, as 7.0 and 7 do. */
-    static boolean hasOtherSpellings(Object value, String text) {
-        if (value instanceof BigDecimal number) {
-            return number.scale() != Math.max(0, number.stripTrailingZeros().scale());
+    /** Gives 7, 7.0 and 7.00 one spelling, so that they are one key. */
+    private static BigDecimal shortest(BigDecimal number) {
+        BigDecimal stripped = number.stripTrailingZeros();
+        return stripped.scale() < 0 && stripped.scale() > -MAX_ZEROS ? stripped.setScale(0) : stripped;
+    }
+
+    /** Returns the text of an object that has neither {@code toString()} nor {@code hashCode()}. */
+    private static String identityOf(Object part) {
+        return part.getClass().getName() + "@" + Integer.toHexString(System.identityHashCode(part));
+    }
+
+    private static Stream<Object> withParts(@Nullable Object value, int depth) {
+        return value == null || depth == 0
+                ? Stream.ofNullable(value)
+                : Stream.concat(Stream.of(value), partsOf(value).flatMap(part -> withParts(part, depth - 1)));
+    }
+
+    private static Stream<?> partsOf(Object value) {
+        if (value instanceof Object[] array) {
+            return Stream.of(array);
         }
-        return !(value instanceof CharSequence)
-                && text.indexOf('@') >= 0
-                && IDENTITY_HASH.matcher(text).find();
+        if (!PayloadClass.isOfJdk(value.getClass())) {
+            return PayloadClass.fieldsOf(value.getClass()).stream().map(field -> valueOf(field, value));
+        }
+        if (value instanceof Map<?, ?> map) {
+            return map.entrySet().stream();
+        }
+        if (value instanceof Map.Entry<?, ?> entry) {
+            return Stream.of(entry.getKey(), entry.getValue());
+        }
+        if (value instanceof Optional<?> optional) {
+            return optional.stream();
+        }
+        return value instanceof Collection<?> elements ? elements.stream() : Stream.empty();
+    }
+
+    private static @Nullable Object valueOf(Field field, Object owner) {
+        try {
+            return field.trySetAccessible() ? field.get(owner) : null;
+        } catch (IllegalAccessException e) {
+            throw new IllegalStateException(e);
+        }
     }
 }

@@ -3,15 +3,9 @@ package io.tailrace.client;
 import io.tailrace.contract.name.RowName;
 import java.io.IOException;
 import java.util.Optional;
-import java.util.concurrent.atomic.AtomicInteger;
 
 /** The name, version and ordering key of a type with {@link TailraceEvent} or {@link TailraceCommand}. Thread-safe. */
 public final class RowType {
-
-    private static final System.Logger LOG = System.getLogger(RowType.class.getName());
-
-    /** How many objects of a type are searched for lost fields. Later ones are searched only if their JSON has {@code {}}. */
-    private static final int SEARCHED_OBJECTS = 100;
 
     private static final ClassValue<Optional<RowType>> TYPES = new ClassValue<>() {
         @Override
@@ -33,7 +27,6 @@ public final class RowType {
     private final String name;
     private final int version;
     private final Optional<KeyReader> key;
-    private final AtomicInteger searchesLeft = new AtomicInteger(SEARCHED_OBJECTS);
 
     private RowType(Class<?> type, boolean event, String name, int version) {
         RowName parsed = (event ? RowName.event(name) : RowName.command(name)).match(valid -> valid, problem -> {
@@ -124,21 +117,10 @@ public final class RowType {
         try {
             R keyed = keyOf(payload).map(row::key).orElse(row);
             String text = json.write(payload);
-            checkFields(payload, text, json);
+            UnwrittenFields.check(payload, text, json);
             return keyed.json(text);
         } catch (IOException e) {
             throw new IllegalArgumentException(payload.getClass().getName() + " cannot be written as JSON", e);
-        }
-    }
-
-    private void checkFields(Object payload, String text, JsonWriter json) {
-        boolean isEarly = searchesLeft.get() > 0 && searchesLeft.getAndDecrement() > 0;
-        if (isEarly || UnwrittenFields.hasEmptyObject(text)) {
-            Optional<String> problem = UnwrittenFields.check(payload, text, json);
-            if (isEarly && problem.isPresent()) {
-                searchesLeft.set(0);
-                LOG.log(System.Logger.Level.WARNING, "The rows of {0} lose data: {1}", name, problem.get());
-            }
         }
     }
 

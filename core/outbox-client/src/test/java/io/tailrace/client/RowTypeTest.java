@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.math.BigDecimal;
 import java.util.List;
-import java.util.function.Predicate;
+import java.util.Map;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -81,27 +81,25 @@ class RowTypeTest {
     }
 
     @Test
-    void recognizesKeysWhoseTextCanDiffer() {
-        record Id(Object part) {}
-        Predicate<Object> canDiffer = key -> KeyReader.hasOtherSpellings(key, key.toString());
-        assertThat(List.of(new BigDecimal("7.0"), new Id(new byte[1]), new Id(new String[1]), new Id(new Object())))
-                .allMatch(canDiffer);
-        assertThat(List.of(new BigDecimal("70"), new Id("Ann.Lee@cafe.example"), new Id(7), "[B@1f]"))
-                .noneMatch(canDiffer);
-    }
-
-    static class Charge {
-        final long orderId = 1;
-        final long cents = 2;
-        final transient long cache = 3;
+    void equalNumbersAreOneKey() {
+        assertThat(Stream.of("7", "7.0", "7.00", "0.7E+1", "70", "7E+1", "70.0", "7.50", "7.5", "0.00", "1E+999999999"))
+                .map(number -> keyOf(new BigDecimal(number)))
+                .containsExactly("7", "7", "7", "7", "70", "70", "70", "7.5", "7.5", "0", "1E+999999999");
     }
 
     @Test
-    void namesAFieldThatIsLostBesideWrittenOnes() {
-        String json = "{\"order_id\": 1}";
-        assertThat(UnwrittenFields.check(new Charge(), json, payload -> json).orElseThrow())
-                .contains("Charge.cents")
-                .doesNotContain("orderId", "cache");
+    void refusesAKeyWithAPartWhoseTextDiffersForEachObject() {
+        record Id(Object part) {}
+        for (Object part : List.of(new byte[1], new String[1], new Object(), new Id(Map.of(1, List.of(new Keyed()))))) {
+            assertRefused(new Remind(new Id(part)), "has no toString()");
+        }
+        // A user's text may look like such a part.
+        assertThat(Stream.of("Ann.Lee@cafe", "[B@1f", 7))
+                .allSatisfy(part -> assertThat(keyOf(new Id(part))).isEqualTo("Id[part=" + part + "]"));
+    }
+
+    private static String keyOf(Object value) {
+        return RowType.ofCommand(Remind.class).keyOf(new Remind(value)).orElseThrow();
     }
 
     private static void assertRefused(Object command, String problem) {

@@ -3,6 +3,7 @@ package io.tailrace.executor.payload;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.fasterxml.jackson.annotation.JsonCreator;
 import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonInclude;
@@ -138,16 +139,66 @@ class RoundTripTest {
         assertThat(RoundTrip.problems(handlersOf(Pay.class))).isEmpty();
     }
 
+    /** Its creator forgets a value. */
+    @TailraceCommand("line")
+    public static final class Line {
+        private final long id;
+        private final long cents;
+
+        Line(long id, long cents) {
+            this.id = id;
+            this.cents = cents;
+        }
+
+        @JsonCreator
+        static Line of(@JsonProperty("id") long id, @JsonProperty("cents") long forgotten) {
+            return new Line(id, 0);
+        }
+
+        public long getId() {
+            return id;
+        }
+
+        public long getCents() {
+            return cents;
+        }
+    }
+
     @Test
-    void findsAValueThatIsWrittenButNotRead() throws Exception {
+    void refusesToWriteAValueThatItsHandlerWouldNotGet() {
+        @TailraceCommand("order")
+        record Order(Map<String, List<Line>> lines) {}
+        Handlers handlers = handlersOf(Line.class);
+        for (int id = 0; id < 200; id++) {
+            write(handlers, new Line(id, 0));
+        }
+        Line line = new Line(1, 4711);
+        for (Object payload : List.of(line, new Order(Map.of("a", List.of(new Line(2, 0), line))))) {
+            assertThatThrownBy(() -> write(handlersOf(payload.getClass()), payload))
+                    .hasMessageContainingAll("Line.cents", "transient")
+                    .hasMessageNotContaining("4711");
+            write(Handlers.none(), payload);
+        }
+    }
+
+    @Test
+    void writesValuesThatAreMeantOnlyForOtherReaders() {
+        @TailraceCommand("note")
+        @JsonIgnoreProperties(value = "listed", allowGetters = true)
         record Note(
                 long id,
 
                 @JsonProperty(access = JsonProperty.Access.READ_ONLY)
-                String text) {}
-        String json = codec.write(new Note(1, "s3cret"));
-        assertThat(UnreadFields.lost(json.getBytes(StandardCharsets.UTF_8), read(codec, json, Note.class), codec))
-                .contains("the value in field text is not read");
+                String text,
+
+                String listed,
+                @JsonIgnore String cache) {
+            @JsonProperty
+            String summary() {
+                return String.valueOf(cache);
+            }
+        }
+        write(handlersOf(Note.class), new Note(1, "a", "b", "c"));
     }
 
     @Test
