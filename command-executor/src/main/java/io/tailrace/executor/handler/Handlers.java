@@ -116,6 +116,12 @@ public final class Handlers {
         return commandHandlers().anyMatch(MethodHandler.class::isInstance);
     }
 
+    /** Returns whether a handler runs inside its row's transaction, as all but the external ones do. */
+    public boolean hasHandlerInTransaction() {
+        return !events().subscriptions().isEmpty()
+                || commandHandlers().anyMatch(handler -> !(handler instanceof ExternalHandler));
+    }
+
     Stream<CommandHandler> commandHandlers() {
         Stream<Ranged> ranged = content.byBaseName.values().stream().flatMap(List::stream);
         return Stream.concat(content.byName.values().stream(), ranged.map(Ranged::handler));

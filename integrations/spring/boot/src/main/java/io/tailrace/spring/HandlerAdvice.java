@@ -6,12 +6,12 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
-import org.aopalliance.aop.Advice;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.Advisor;
 import org.springframework.aop.interceptor.AsyncExecutionInterceptor;
+import org.springframework.aop.scope.ScopedObject;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.NoSuchBeanDefinitionException;
@@ -43,7 +43,7 @@ final class HandlerAdvice {
     /** Takes the place of advice that is left out. */
     static final MethodInterceptor NONE = MethodInvocation::proceed;
 
-    /** A harmful annotation would separate the handler's effect from the row's completion, or fail each run. Spring ignores the others. */
+    /** A harmful annotation would separate the handler's effect from the row's completion, fail each run, or promise an isolation that the run lacks. */
     record Conflict(String problem, boolean harmful) {}
 
     private final AnnotationTransactionAttributeSource attributes = new AnnotationTransactionAttributeSource(false);
@@ -57,24 +57,21 @@ final class HandlerAdvice {
         this.manager = manager;
     }
 
-    /**
-     * Returns the object on which the executor calls the method: the bean, or a copy of its proxy with fitted advice.
-     *
-     * @param harmful whether to leave out the advice of {@code @Transactional} and {@code @Async}
-     */
-    Object fit(Object bean, AdvisedMethod method, boolean external, boolean harmful) {
+    /** Returns the object on which the executor calls the method: the bean, or a copy of its proxy with fitted advice. */
+    Object fit(Object bean, AdvisedMethod method, boolean external) {
         Object fitted = bean;
         boolean nested = !external && isNested(method);
         boolean hasSavepoints =
                 manager instanceof DataSourceTransactionManager jdbc && jdbc.isNestedTransactionAllowed();
-        if (harmful) {
-            fitted = replace(bean, method, TransactionInterceptor.class, NONE);
-            fitted = replace(fitted, method, AsyncExecutionInterceptor.class, NONE);
-        } else if (nested && manager != null && !hasSavepoints) {
+        if (nested && manager != null && !hasSavepoints) {
             // The manager of an ORM cannot nest, and a failure undoes the whole run anyway.
             var joining = new TransactionInterceptor(
                     (TransactionManager) manager, new MatchAlwaysTransactionAttributeSource());
-            fitted = replace(bean, method, TransactionInterceptor.class, joining);
+            fitted = method.copy(
+                    bean,
+                    List.of(),
+                    advisor -> advisor.getAdvice() instanceof TransactionInterceptor ? joining : advisor.getAdvice(),
+                    List.of());
         }
         if (external || method.advisors(bean).stream().allMatch(HandlerAdvice::callsOnce)) {
             return fitted;
@@ -91,12 +88,13 @@ final class HandlerAdvice {
                 List.of(guard.innermost()));
     }
 
-    private static Object replace(Object bean, AdvisedMethod method, Class<?> kind, Advice other) {
-        return method.copy(
-                bean,
-                List.of(),
-                advisor -> kind.isInstance(advisor.getAdvice()) ? other : advisor.getAdvice(),
-                List.of());
+    /** Whether a proxy acts on {@code @Transactional} or {@code @Async}. The advice of a scoped bean is not known yet. */
+    static boolean isTurnedOn(Object bean, AdvisedMethod method) {
+        return bean instanceof ScopedObject
+                || method.advisors(bean).stream()
+                        .map(Advisor::getAdvice)
+                        .anyMatch(each ->
+                                each instanceof TransactionInterceptor || each instanceof AsyncExecutionInterceptor);
     }
 
     private static boolean callsOnce(Advisor advisor) {
@@ -157,14 +155,14 @@ final class HandlerAdvice {
         if (manager != null && !manager.equals(managerOf(attribute, target))) {
             settings.add("another transaction manager than Tailrace's");
         }
+        Stream.of(Isolation.REPEATABLE_READ, Isolation.SERIALIZABLE)
+                .filter(each -> each.value() == attribute.getIsolationLevel())
+                .forEach(each -> settings.add("isolation " + each));
         return settings;
     }
 
     private static List<String> ignoredSettings(TransactionAttribute attribute) {
         List<String> settings = new ArrayList<>();
-        Stream.of(Isolation.REPEATABLE_READ, Isolation.SERIALIZABLE)
-                .filter(each -> each.value() == attribute.getIsolationLevel())
-                .forEach(each -> settings.add("isolation " + each));
         if (attribute.isReadOnly()) {
             settings.add("readOnly");
         }

@@ -70,7 +70,7 @@ final class HandlerBeans implements BeanPostProcessor, SmartInitializingSingleto
                 for (AnnotatedMethod method : methodsOfBean(name)) {
                     var advised = new AdvisedMethod(method.method(), method.owner());
                     HandlerAdvice.warnOfIdleCheck(bean, advised);
-                    Object receiver = advice.fit(bean, advised, method.isExternal(), false);
+                    Object receiver = advice.fit(bean, advised, method.isExternal());
                     registrar.add(method, receiver, () -> invocable(method, receiver));
                     conflict(method, advice).ifPresent(problems::add);
                 }

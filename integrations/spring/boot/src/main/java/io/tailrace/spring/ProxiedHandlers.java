@@ -47,7 +47,7 @@ final class ProxiedHandlers {
         this.advice = advice;
     }
 
-    /** Returns a line for each permission check of the adapted beans that cannot be made. */
+    /** Returns a line for each harmful advice of the adapted beans, and for each permission check that cannot be made. */
     List<String> problems() {
         return problems;
     }
@@ -60,7 +60,7 @@ final class ProxiedHandlers {
                         inner.method().getDeclaringClass() == handle.written().getDeclaringClass())
                 .findFirst()
                 .orElse(handle);
-        boolean harmful = check(bean, written, external, !written.equals(handle));
+        check(bean, written, external);
         among(bean, TYPED, CALL)
                 .filter(inner -> !inner.equals(written))
                 .forEach(inner -> checkInnerCall(bean, handle, inner));
@@ -69,17 +69,17 @@ final class ProxiedHandlers {
         }
         var wrapper = new CommandWrapper(bean, handle.target());
         if (written.equals(handle)) {
-            Object receiver = advice.fit(bean, handle, external, false);
+            Object receiver = advice.fit(bean, handle, external);
             return receiver == bean ? bean : (CommandHandler) wrap(receiver, wrapper, null);
         }
-        var inner = (CommandHandler) wrap(advice.fit(bean, written, external, harmful), wrapper, handle.written());
+        var inner = (CommandHandler) wrap(advice.fit(bean, written, external), wrapper, handle.written());
         if (handle.advisors(bean).stream().allMatch(written::has)) {
             return inner;
         }
         MethodInterceptor callInner =
                 call -> inner.handle((CommandContext) Objects.requireNonNull(call.getArguments()[0]));
         Object outer = handle.copy(
-                advice.fit(bean, handle, external, false),
+                advice.fit(bean, handle, external),
                 List.of(),
                 advisor -> written.has(advisor) ? HandlerAdvice.NONE : advisor.getAdvice(),
                 List.of(callInner));
@@ -89,14 +89,14 @@ final class ProxiedHandlers {
     EventHandler adapt(EventHandler bean) {
         var written = new AdvisedMethod(
                 bean instanceof EventPayloadHandler ? TYPED_EVENT : EVENT, AopProxyUtils.ultimateTargetClass(bean));
-        check(bean, written, false, false);
+        check(bean, written, false);
         var untyped = new AdvisedMethod(EVENT, written.target());
         if (untyped.written().getDeclaringClass() != EventPayloadHandler.class
                 && PermissionChecks.isLost(bean, written, untyped)) {
             problems.add(untyped + SKIPPED
                     + "the executor calls only the handle that takes the payload; move the check there");
         }
-        Object receiver = advice.fit(bean, written, false, false);
+        Object receiver = advice.fit(bean, written, false);
         return receiver == bean ? bean : (EventHandler) wrap(receiver, new EventWrapper(bean, written.target()), null);
     }
 
@@ -128,17 +128,16 @@ final class ProxiedHandlers {
                 .map(method -> new AdvisedMethod(method, AopProxyUtils.ultimateTargetClass(bean)));
     }
 
-    /** Returns whether the method has harmful advice to leave out. Behind a default method it never applied, as applications rely on. */
-    private boolean check(Object bean, AdvisedMethod written, boolean external, boolean isBehindDefault) {
+    private void check(Object bean, AdvisedMethod written, boolean external) {
         checkFinal(bean, written);
-        Optional<HandlerAdvice.Conflict> conflict = advice.find(written.method(), written.target(), external);
-        boolean isLeftOut = isBehindDefault
-                && conflict.filter(HandlerAdvice.Conflict::harmful).isPresent();
-        conflict.ifPresent(found -> HandlerAdvice.warn(
-                written,
-                found.problem() + (isLeftOut ? ". Until then, its @Transactional and @Async are ignored" : "")));
+        advice.find(written.method(), written.target(), external).ifPresent(conflict -> {
+            if (conflict.harmful() && HandlerAdvice.isTurnedOn(bean, written)) {
+                problems.add(written + ": " + conflict.problem());
+            } else {
+                HandlerAdvice.warn(written, conflict.problem());
+            }
+        });
         HandlerAdvice.warnOfIdleCheck(bean, written);
-        return isLeftOut;
     }
 
     private void checkFinal(Object bean, AdvisedMethod method) {

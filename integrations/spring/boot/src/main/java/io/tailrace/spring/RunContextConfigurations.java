@@ -20,6 +20,7 @@ import org.springframework.core.annotation.Order;
 import org.springframework.core.env.Environment;
 import org.springframework.security.core.context.SecurityContext;
 import org.springframework.security.core.context.SecurityContextHolder;
+import org.springframework.transaction.support.ResourceTransactionManager;
 
 /** Spring configurations that give a handler's thread the tenant and the user of its row. */
 final class RunContextConfigurations {
@@ -88,18 +89,37 @@ final class RunContextConfigurations {
         SmartInitializingSingleton tailraceTenantCheck(
                 ObjectProvider<TenantHolder> holders,
                 ObjectProvider<EntityManagerFactory> factories,
-                ObjectProvider<RunInterceptor> interceptors) {
+                ObjectProvider<Handlers> registries,
+                ObjectProvider<TailraceProperties> properties) {
             return () -> {
                 if (holders.getIfAvailable() == null
-                        && factories.stream().anyMatch(MissingTenant::resolvesTenants)
-                        && interceptors.stream().allMatch(MissingTenant::isBuiltIn)) {
-                    LOG.log(
-                            System.Logger.Level.WARNING,
-                            "Hibernate resolves tenants, but handlers will not run for the tenant of their row: Hibernate asks"
-                                    + " before a handler or its CommandInterceptor is called. Declare a bean of the type "
-                                    + TenantHolder.class.getName());
+                        && properties.stream().anyMatch(each -> each.parts().contains(TailraceProperties.Part.EXECUTOR))
+                        && factories.stream().anyMatch(MissingTenant::resolvesTenants)) {
+                    registries.ifUnique(MissingTenant::check);
                 }
             };
+        }
+
+        /** An interceptor of the application may set the tenant in time. */
+        private static void check(Handlers handlers) {
+            if (!handlers.hasHandlerInTransaction()
+                    || !handlers.runInterceptors().stream().allMatch(MissingTenant::isBuiltIn)) {
+                return;
+            }
+            String remedy = "Declare a bean of the type " + TenantHolder.class.getName();
+            if (handlers.transactions().orElse(null) instanceof SpringTransactions transactions
+                    && transactions.manager() instanceof ResourceTransactionManager manager
+                    && manager.getResourceFactory() instanceof EntityManagerFactory factory
+                    && resolvesTenants(factory)) {
+                throw new StartRefused(
+                        "Hibernate resolves tenants, but handlers would not run for the tenant of their row: Hibernate asks"
+                                + " before a handler or its CommandInterceptor is called. " + remedy);
+            }
+            // The session opens inside the handler, which may have set the tenant by then, or may not use Hibernate.
+            LOG.log(
+                    System.Logger.Level.WARNING,
+                    "Hibernate resolves tenants, so a handler that uses it must set the tenant of its row itself. "
+                            + remedy + " to have the tenant set.");
         }
 
         /** Hibernate also finds a resolver that is only a bean, so its own options are asked. It is not a dependency. */

@@ -1,23 +1,69 @@
 package io.tailrace.spring;
 
+import io.tailrace.client.TailraceClient;
+import io.tailrace.contract.StartRefused;
+import io.tailrace.executor.handler.CommandHandler;
+import io.tailrace.executor.handler.EventHandler;
+import java.util.List;
+import java.util.Set;
 import javax.sql.DataSource;
 import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.beans.factory.support.RootBeanDefinition;
+import org.springframework.boot.LazyInitializationExcludeFilter;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
+import org.springframework.context.annotation.Bean;
+import org.springframework.util.ClassUtils;
 
-/** Warns if the starter cannot choose a data source, because an application that only has handlers would not notice. */
+/** Refuses the start if the starter cannot choose a data source, because handlers and published events would be ignored. */
 @AutoConfiguration(after = TailraceAutoConfiguration.class)
 @ConditionalOnProperty(name = "tailrace.enabled", matchIfMissing = true)
 @ConditionalOnBean(DataSource.class)
 @ConditionalOnMissingBean(TailraceTemplate.class)
-class TailraceInactiveAutoConfiguration implements SmartInitializingSingleton {
-    @Override
-    public void afterSingletonsInstantiated() {
-        System.getLogger(TailraceInactiveAutoConfiguration.class.getName())
-                .log(
-                        System.Logger.Level.WARNING,
-                        "Tailrace is inactive, because there are several DataSources and none is primary. Mark one with @TailraceDataSource.");
+class TailraceInactiveAutoConfiguration {
+    private static final String HANDLERS = "io.tailrace.executor.handler.Handlers";
+
+    /** An application with one of these beans has set Tailrace up as plain Java does. Some of the classes are optional. */
+    private static final Set<String> OWN_SETUP =
+            Set.of(TailraceClient.class.getName(), HANDLERS, "io.tailrace.runtime.Tailrace");
+
+    /** The bean that recognizes the classes with a listener of {@code tailraceListeners}. It exists only beside Spring Kafka. */
+    private static final String LISTENER_FILTER = "tailraceEagerListeners";
+
+    @Bean
+    SmartInitializingSingleton tailraceDataSourceCheck(ConfigurableListableBeanFactory beans) {
+        return () -> {
+            List<BeanClasses.Entry> all = new BeanClasses(beans).all();
+            if (all.stream().noneMatch(bean -> OWN_SETUP.contains(bean.type().getName())) && !onlyListens(beans, all)) {
+                throw new StartRefused(
+                        "There are several DataSources and none is primary, so Tailrace would write no rows and run no handlers."
+                                + " Mark the one with Tailrace's tables with @TailraceDataSource, or set tailrace.enabled=false");
+            }
+        };
+    }
+
+    /** A listener of {@code tailraceListeners} needs no database. */
+    private static boolean onlyListens(ConfigurableListableBeanFactory beans, List<BeanClasses.Entry> all) {
+        if (!beans.containsBean(LISTENER_FILTER)) {
+            return false;
+        }
+        var listeners = beans.getBean(LISTENER_FILTER, LazyInitializationExcludeFilter.class);
+        return all.stream().anyMatch(bean -> listeners.isExcluded(bean.name(), new RootBeanDefinition(), bean.type()))
+                && !(ClassUtils.isPresent(HANDLERS, beans.getBeanClassLoader()) && HandlerSearch.findsAny(beans, all));
+    }
+
+    /** A class of its own, which is loaded only if the executor's classes are there. */
+    private static final class HandlerSearch {
+        static boolean findsAny(ConfigurableListableBeanFactory beans, List<BeanClasses.Entry> all) {
+            HandlerBeans methods = new HandlerBeans(beans);
+            return all.stream()
+                    .map(BeanClasses.Entry::type)
+                    .anyMatch(type -> CommandHandler.class.isAssignableFrom(type)
+                            || EventHandler.class.isAssignableFrom(type)
+                            || !methods.methodsOf(type).isEmpty());
+        }
     }
 }

@@ -43,7 +43,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.boot.LazyInitializationBeanFactoryPostProcessor;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.jdbc.datasource.SingleConnectionDataSource;
+import org.springframework.scheduling.annotation.Async;
+import org.springframework.scheduling.annotation.EnableAsync;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.annotation.Isolation;
 import org.springframework.transaction.annotation.Propagation;
@@ -152,6 +155,14 @@ class HandlerMethodsTest {
         }
     }
 
+    static class Timed extends Typed {
+        @Override
+        @Transactional(timeout = 5)
+        public Result handle(Integer payload, CommandContext command) {
+            return Result.success();
+        }
+    }
+
     static class Apart extends Typed {
         @Override
         @Transactional(propagation = Propagation.REQUIRES_NEW)
@@ -195,15 +206,13 @@ class HandlerMethodsTest {
             run(
                     stack,
                     runner -> runner.withBean(Listening.class)
-                            .withBean("isolated", CommandHandler.class, () ->
-                                    (CommandHandler) advised(new Isolated(), subclass))
-                            .withBean("apart", CommandHandler.class, () ->
-                                    (CommandHandler) advised(new Apart(), subclass))
+                            .withBean("timed", CommandHandler.class, () ->
+                                    (CommandHandler) advised(new Timed(), subclass))
                             .withBean("calling", CommandHandler.class, () ->
                                     (CommandHandler) advised(new Calling(), subclass))
                             .withBean("refusing", Object.class, () -> advised(new Refusing(), true)),
                     (tailrace, testing) -> {
-                        for (String name : List.of("isolated", "apart", "calling", "refuse")) {
+                        for (String name : List.of("timed", "calling", "refuse")) {
                             assertDead(testing.run(Command.of(name).json("1")), "advised");
                         }
                     });
@@ -211,10 +220,57 @@ class HandlerMethodsTest {
             log.setFilter(null);
         }
         assertThat(String.join("\n", warnings))
-                .hasLineCount(3)
-                .containsPattern("Isolated.handle.*SERIALIZABLE")
-                .containsPattern("Apart.handle.*REQUIRES_NEW.*are ignored")
+                .hasLineCount(2)
+                .containsPattern("Timed.handle.*timeout")
                 .containsPattern("Listening.handle.*readOnly");
+    }
+
+    static class Later implements EventHandler {
+        @Override
+        public String subscription() {
+            return "later";
+        }
+
+        @Override
+        @Async
+        public Result handle(EventContext event) {
+            return Result.success();
+        }
+    }
+
+    static class Elsewhere implements CommandHandler {
+        @Override
+        public Set<String> names() {
+            return Set.of("elsewhere");
+        }
+
+        @Override
+        @Transactional("other")
+        public Result handle(CommandContext command) {
+            return Result.success();
+        }
+    }
+
+    @EnableAsync
+    static class Threads {}
+
+    @Test
+    void harmfulAdviceRefusesTheStart() {
+        var application = HandlerBeansTest.application(new DriverManagerDataSource());
+        application
+                .withUserConfiguration(Isolated.class, Apart.class, Elsewhere.class, Later.class, Threads.class)
+                .withUserConfiguration(Timed.class, Listening.class)
+                .run(context -> assertThat(context)
+                        .getFailure()
+                        .rootCause()
+                        .message()
+                        .hasLineCount(4)
+                        .containsPattern("Isolated.handle.*SERIALIZABLE")
+                        .containsPattern("Apart.handle.*REQUIRES_NEW")
+                        .containsPattern("Elsewhere.handle.*another transaction manager")
+                        .containsPattern("Later.handle.*@Async"));
+        // Without @EnableAsync, the annotation has no effect.
+        application.withBean(Later.class).run(context -> assertThat(context).hasNotFailed());
     }
 
     /** Rejects the row in place of the method that the application wrote. */

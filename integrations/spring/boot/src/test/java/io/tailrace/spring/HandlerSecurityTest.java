@@ -38,7 +38,6 @@ import org.springframework.security.authentication.TestingAuthenticationToken;
 import org.springframework.security.config.annotation.method.configuration.EnableMethodSecurity;
 import org.springframework.security.core.Authentication;
 import org.springframework.security.core.context.SecurityContextHolder;
-import org.springframework.transaction.annotation.Propagation;
 import org.springframework.transaction.annotation.Transactional;
 
 /** A permission check on a handler is made, and gives the answer that it gave in the request. */
@@ -63,10 +62,10 @@ class HandlerSecurityTest {
         }
     }
 
-    static class Apart extends Typed {
+    static class Joining extends Typed {
         @Override
         @Secured("ROLE_ADMIN")
-        @Transactional(propagation = Propagation.NEVER)
+        @Transactional
         public Result handle(Integer payload, CommandContext command) {
             return Result.success();
         }
@@ -84,10 +83,10 @@ class HandlerSecurityTest {
     void handlerInterfacesAreCheckedForTheRowsUser(Stack stack) throws SQLException {
         run(
                 stack,
-                runner -> runner.withUserConfiguration(Security.class, Guarded.class, Apart.class, Remote.class),
+                runner -> runner.withUserConfiguration(Security.class, Guarded.class, Joining.class, Remote.class),
                 (tailrace, testing) -> {
                     var softly = new SoftAssertions();
-                    for (String name : List.of("guarded", "apart", "calling")) {
+                    for (String name : List.of("guarded", "joining", "calling")) {
                         softly.assertThat(errors(tailrace, testing, name, user("ROLE_ADMIN")))
                                 .as(name)
                                 .isEmpty();

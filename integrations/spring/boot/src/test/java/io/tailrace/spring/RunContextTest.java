@@ -11,6 +11,7 @@ import io.tailrace.executor.FastPath;
 import io.tailrace.executor.handler.EventHandler;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.handler.Result;
+import io.tailrace.executor.handler.RunInterceptor;
 import io.tailrace.executor.method.OnEvent;
 import io.tailrace.runtime.config.ConfigFile;
 import io.tailrace.spring.JpaTransactionsTest.Effect;
@@ -26,7 +27,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
-import java.util.logging.Logger;
 import javax.sql.DataSource;
 import org.hibernate.context.spi.CurrentTenantIdentifierResolver;
 import org.hibernate.engine.jdbc.connections.spi.AbstractDataSourceBasedMultiTenantConnectionProviderImpl;
@@ -34,6 +34,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
@@ -41,6 +42,7 @@ import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.orm.jpa.EntityManagerHolder;
 import org.springframework.orm.jpa.JpaTransactionManager;
 import org.springframework.orm.jpa.LocalContainerEntityManagerFactoryBean;
@@ -145,16 +147,28 @@ class RunContextTest {
     }
 
     @Test
-    void warnsOfTenantsWithoutAHolder(Stack stack) throws Exception {
-        List<String> warnings = new ArrayList<>();
-        Logger log = Logger.getLogger(RunContextConfigurations.class.getName());
-        log.setFilter(line -> warnings.add(line.getMessage()));
-        try {
-            application(stack)
-                    .run(context ->
-                            assertThat(warnings).singleElement().asString().contains("TenantHolder"));
-        } finally {
-            log.setFilter(null);
+    void refusesTenantsWithoutAHolderOnlyIfHandlersWouldGetTheWrongOne(Stack stack) throws Exception {
+        ApplicationContextRunner application = application(stack);
+        application.run(context -> assertThat(context).getFailure().hasMessageContaining("TenantHolder"));
+
+        // The class of a proxy is outside Tailrace's packages, as an application's class is.
+        RunInterceptor passing = (run, next) -> next.proceed();
+        Object own = new ProxyFactory(passing).getProxy();
+        for (ApplicationContextRunner correct : List.of(
+                application.withPropertyValues("tailrace.parts="),
+                withoutHandlers(stack),
+                withoutHandlers(stack).withBean(HandlerMethodsTest.Calling.class),
+                application.withInitializer(context -> context.getBeanFactory().registerSingleton("own", own)),
+                application.withUserConfiguration(JdbcTransactions.class))) {
+            correct.run(context -> assertThat(context).hasNotFailed());
+        }
+    }
+
+    /** Hibernate then asks for the tenant inside the handler. */
+    static class JdbcTransactions {
+        @Bean
+        TailraceDatabase database(DataSource source) {
+            return new TailraceDatabase(source, new DataSourceTransactionManager(source));
         }
     }
 
@@ -164,11 +178,15 @@ class RunContextTest {
                 "CREATE TABLE effect (id int PRIMARY KEY, count int)",
                 "CREATE SCHEMA north",
                 "CREATE TABLE north.effect (LIKE effect)");
+        return withoutHandlers(stack).withUserConfiguration(Sales.class, Billing.class);
+    }
+
+    private static ApplicationContextRunner withoutHandlers(Stack stack) {
         return new ApplicationContextRunner()
                 .withConfiguration(
                         AutoConfigurations.of(TailraceAutoConfiguration.class, TailraceHandlersAutoConfiguration.class))
                 .withBean(DataSource.class, () -> JpaTransactionsTest.dataSource(stack))
-                .withUserConfiguration(Application.class, Billing.class);
+                .withUserConfiguration(Application.class);
     }
 
     private static void dispatch(ApplicationContext context, Stack stack, String name) throws SQLException {
@@ -228,12 +246,15 @@ class RunContextTest {
     }
 
     @Configuration(proxyBeanMethods = false)
-    static class Application {
+    static class Sales {
         @Bean
         EventHandler sold(Billing billing) {
             return EventHandler.of("billing", "shop.sold", Paid.class, (paid, event) -> billing.bill(paid));
         }
+    }
 
+    @Configuration(proxyBeanMethods = false)
+    static class Application {
         @Bean
         LocalContainerEntityManagerFactoryBean entityManagerFactory(
                 DataSource source, TailraceTemplate forEntityListeners) {

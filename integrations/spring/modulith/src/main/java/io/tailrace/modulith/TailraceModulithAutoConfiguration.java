@@ -1,9 +1,8 @@
 package io.tailrace.modulith;
 
 import io.tailrace.spring.TailraceTemplate;
-import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.BeanFactory;
-import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
@@ -28,16 +27,11 @@ public class TailraceModulithAutoConfiguration {
 
     /** Binding refuses a misspelled mode, with which Modulith would silently externalize nothing. */
     @Bean
-    SmartInitializingSingleton tailraceModulithModeCheck(Environment environment) {
-        return () -> {
-            if (!Binder.get(environment)
-                    .bind(ExternalizationMode.PROPERTY, ExternalizationMode.class)
-                    .isBound()) {
-                LoggerFactory.getLogger(TailraceModulithAutoConfiguration.class)
-                        .warn(
-                                "Tailrace publishes no Modulith events because {} is not set. Set it to outbox.",
-                                ExternalizationMode.PROPERTY);
-            }
-        };
+    ModeCheck tailraceModulithModeCheck(Environment environment, ListableBeanFactory beans) {
+        return new ModeCheck(
+                Binder.get(environment)
+                        .bind(ExternalizationMode.PROPERTY, ExternalizationMode.class)
+                        .isBound(),
+                beans);
     }
 }

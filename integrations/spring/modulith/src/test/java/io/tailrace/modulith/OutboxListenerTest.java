@@ -3,9 +3,6 @@ package io.tailrace.modulith;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import ch.qos.logback.classic.Logger;
-import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.core.read.ListAppender;
 import io.tailrace.client.TailraceEvent;
 import io.tailrace.contract.name.Namespace;
 import io.tailrace.contract.name.TableNames;
@@ -17,16 +14,17 @@ import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import java.sql.SQLException;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.slf4j.LoggerFactory;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.test.context.FilteredClassLoader;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.ApplicationEvent;
+import org.springframework.context.annotation.Bean;
 import org.springframework.context.event.EventListener;
 import org.springframework.context.event.SimpleApplicationEventMulticaster;
 import org.springframework.core.annotation.Order;
@@ -37,6 +35,7 @@ import org.springframework.modulith.events.EventExternalizationConfiguration;
 import org.springframework.modulith.events.ExternalizationMode;
 import org.springframework.modulith.events.Externalized;
 import org.springframework.modulith.events.config.EventPublicationAutoConfiguration;
+import org.springframework.modulith.events.support.EventExternalizerModuleListener;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
@@ -144,14 +143,25 @@ class OutboxListenerTest {
     }
 
     @Test
-    void warnsOfMissingMode() {
-        var logger = (Logger) LoggerFactory.getLogger(TailraceModulithAutoConfiguration.class);
-        var log = new ListAppender<ILoggingEvent>();
-        log.start();
-        logger.addAppender(log);
-        withoutMode.run(context -> assertThat(context).doesNotHaveBean(OutboxListener.class));
-        logger.detachAppender(log);
-        assertThat(log.list).singleElement().asString().contains("Set it to outbox");
+    void withoutAModeRefusesOnlyAnEventThatNothingWouldSend() {
+        withoutMode.run(context -> {
+            context.publishEvent("not selected");
+            assertThatThrownBy(() -> context.publishEvent(new OrderShipped("o-1")))
+                    .hasMessageContainingAll("OrderShipped", ExternalizationMode.PROPERTY, "Set it to outbox");
+        });
+        for (var correct : List.of(
+                withoutMode.withUserConfiguration(BrokerModule.class),
+                withoutMode.withPropertyValues(ExternalizationMode.PROPERTY + "=module-listener"))) {
+            correct.run(context -> context.publishEvent(new OrderShipped("o-1")));
+        }
+    }
+
+    static class BrokerModule {
+        @Bean
+        EventExternalizerModuleListener externalizer(EventExternalizationConfiguration configuration) {
+            return new EventExternalizerModuleListener(
+                    configuration, (first, second) -> CompletableFuture.completedFuture("sent"));
+        }
     }
 
     @Test
