@@ -89,6 +89,7 @@ class UnhandledCommandsTest {
     @Tag("long")
     void aNameCountsAsHandledUntilTheLastExecutorWithItsHandlerHasGone(Stack stack) throws Exception {
         try (ExecutorFixture shop = ExecutorFixture.open(stack)) {
+            schedule(stack, "bill.v3", 1, "2091-01-01");
             CommandExecutor other = start(shop, withWebhook("crm.*").add(handler("bill", Versions.upTo(2))));
             CommandExecutor old =
                     start(shop, Handlers.builder().add(new Handler(Set.of("old", "rare"), Optional.empty())));
@@ -96,12 +97,12 @@ class UnhandledCommandsTest {
             schedule(stack, "crm.call", 1, "2090-01-01");
             schedule(stack, "bill.v2", 1, "2090-01-02");
             schedule(stack, "old", 1, "2090-01-03");
-            schedule(stack, "bill.v3", 1, "2091-01-01");
 
             start(shop, Handlers.builder().add(new Handler(Set.of("new"), Optional.empty())));
 
-            shop.awaitUntil(() -> warnings.stream().anyMatch(line -> line.contains("name=bill.v3 version=3")));
-            assertThat(warnings).allMatch(line -> line.contains("name=bill.v3"));
+            // Each of the three executors has then made its first check.
+            shop.awaitUntil(() -> warnings.size() >= 3);
+            assertThat(warnings).allMatch(line -> line.contains("name=bill.v3 version=3"));
 
             schedule(stack, "rare", 1, "2092-01-01");
             old.close();
