@@ -320,6 +320,12 @@ class ErasureTest {
                 INSERT INTO tailrace.outbox (id, event_name, tenant_id, payload, event_version)
                 SELECT '%s', 'sales.order-placed', 'goes', '{}', v FROM unnest(ARRAY[NULL, NULL, 1]) v""".formatted(UUID.randomUUID()));
 
+        // The subscription has skipped the second event of each id.
+        Polling.awaitCostly()
+                .atMost(VerifiedPipeline.TIMEOUT)
+                .until(() -> shop.pipeline.report().findings().size() == 2);
+        shop.pipeline.parts.run("verify --accept missing");
+
         assertThat(shop.erase("--tenant goes --dry-run", 0)).contains("5 events, 1 inbox row ");
         assertThat(shop.erase("--tenant goes", 0)).contains("5 events, 1 inbox row ", "inbox rows of 2 events stay");
 
