@@ -41,6 +41,10 @@ final class DroppedFields {
 
     /** Returns the name of the first such field, with its class. */
     static Optional<String> find(Object payload, String json, Object read, PayloadCodec codec) {
+        // Spares the usual payload a second parsing.
+        if (payload instanceof Record && payload.equals(read)) {
+            return Optional.empty();
+        }
         try {
             JsonNode stored = Payloads.JSON.readTree(json);
             DroppedFields search = new DroppedFields();

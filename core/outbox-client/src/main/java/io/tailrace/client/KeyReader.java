@@ -17,9 +17,6 @@ final class KeyReader {
     /** How far below a composite key its parts are searched. */
     private static final int MAX_DEPTH = 5;
 
-    /** No key is this long, and writing out 1E+999999999 would fill the heap. */
-    private static final int MAX_ZEROS = 1_000;
-
     private final String label;
     private final AccessibleObject member;
 
@@ -72,7 +69,14 @@ final class KeyReader {
         if (value == null) {
             throw new IllegalArgumentException(label + " is null, so the row would be unordered; set it first");
         }
-        String key = (value instanceof BigDecimal number ? shortest(number) : value).toString();
+        // Choosing one spelling here would change keys that other writers and the stored rows spell differently.
+        if (value instanceof BigDecimal number
+                && number.scale() != Math.max(0, number.stripTrailingZeros().scale())) {
+            throw new IllegalArgumentException(
+                    label + " is a BigDecimal that has several spellings, as 7.0 and 7 are, and each"
+                            + " would be a key of its own; annotate a method that returns one spelling as a text");
+        }
+        String key = value.toString();
         // Object.toString() may differ between equal keys, which would lose their order.
         if (key.startsWith(value.getClass().getName() + "@")) {
             throw new IllegalArgumentException("%s is a %s, which has no toString(); use a text, a number or a UUID"
@@ -89,12 +93,6 @@ final class KeyReader {
                             .formatted(label, unstable.get().getClass().getTypeName()));
         }
         return key;
-    }
-
-    /** Gives 7, 7.0 and 7.00 one spelling, so that they are one key. */
-    private static BigDecimal shortest(BigDecimal number) {
-        BigDecimal stripped = number.stripTrailingZeros();
-        return stripped.scale() < 0 && stripped.scale() > -MAX_ZEROS ? stripped.setScale(0) : stripped;
     }
 
     /** Returns the text of an object that has neither {@code toString()} nor {@code hashCode()}. */

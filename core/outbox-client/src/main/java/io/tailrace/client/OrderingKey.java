@@ -8,8 +8,7 @@ import java.lang.annotation.Target;
 
 /**
  * Marks the record component, field or method without parameters that gives a typed row its {@linkplain Row#key ordering key}. The
- * key is the value's {@code toString()}, without the trailing zeros of a {@code BigDecimal}'s fraction. A type has
- * at most one, and the value must not be null.
+ * key is the value's {@code toString()}. A type has at most one, and the value must not be null.
  */
 @Documented
 @Retention(RetentionPolicy.RUNTIME)

@@ -83,7 +83,10 @@ final class UnwrittenFields {
         List<Property> suspects = new ArrayList<>();
         for (Property property : PayloadClass.of(owner.getClass()).properties()) {
             Object value = property.valueIn(owner);
-            if (value != null && hasParts(value) && !Collections.disjoint(allNames(), property.names())) {
+            // A record writes all its components, which spares most payloads the search for names.
+            if (value != null
+                    && hasParts(value)
+                    && (owner instanceof Record || !Collections.disjoint(allNames(), property.names()))) {
                 visit(value);
             }
             // A key is not lost, because it has its own column.

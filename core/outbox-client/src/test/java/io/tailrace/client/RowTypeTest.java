@@ -81,10 +81,11 @@ class RowTypeTest {
     }
 
     @Test
-    void equalNumbersAreOneKey() {
-        assertThat(Stream.of("7", "7.0", "7.00", "0.7E+1", "70", "7E+1", "70.0", "7.50", "7.5", "0.00", "1E+999999999"))
-                .map(number -> keyOf(new BigDecimal(number)))
-                .containsExactly("7", "7", "7", "7", "70", "70", "70", "7.5", "7.5", "0", "1E+999999999");
+    void refusesANumberThatHasAnotherSpelling() {
+        Stream.of("7.0", "7.50", "7E+1", "0.00", "1E+999999999")
+                .forEach(number -> assertRefused(new Remind(new BigDecimal(number)), "several spellings"));
+        Stream.of("7", "70", "7.5", "0")
+                .forEach(number -> assertThat(keyOf(new BigDecimal(number))).isEqualTo(number));
     }
 
     @Test
