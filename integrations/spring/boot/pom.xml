@@ -333,5 +333,18 @@
       <artifactId>spring-web</artifactId>
       <scope>test</scope>
     </dependency>
+    <!-- To run the command that a listener's log advises. The broker provides the transitive dependencies. -->
+    <dependency>
+      <groupId>org.apache.kafka</groupId>
+      <artifactId>kafka-tools</artifactId>
+      <version>${kafka.version}</version>
+      <scope>test</scope>
+      <exclusions>
+        <exclusion>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
   </dependencies>
 </project>

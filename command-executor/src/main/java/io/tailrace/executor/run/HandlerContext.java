@@ -4,6 +4,7 @@ import io.tailrace.client.Commands;
 import io.tailrace.client.Outbox;
 import io.tailrace.client.OutboxHook;
 import io.tailrace.client.TailraceClient;
+import io.tailrace.client.TailraceCommand;
 import io.tailrace.contract.UserRoles;
 import io.tailrace.contract.header.Received;
 import io.tailrace.contract.record.Bytes;
@@ -170,7 +171,8 @@ class HandlerContext implements CommandContext, WebhookContext {
         }
         T value = channel.handlers().read(row, eventVersion(), handler, type);
         cachedPayload = value;
-        if (!channel.handlers().isCommands()) {
+        // An event that a command carries has no row in the outbox yet.
+        if (!channel.handlers().isCommands() || type.isAnnotationPresent(TailraceCommand.class)) {
             OutboxHook.hasRow(value);
         }
         return value;

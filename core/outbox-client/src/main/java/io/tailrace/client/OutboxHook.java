@@ -68,7 +68,7 @@ public final class OutboxHook {
     /** Reports that an object needs no further row, because it was read from one or is written in another form. */
     public static void hasRow(Object event) {
         Observer current = observer;
-        if (current != null && event.getClass().isAnnotationPresent(TailraceEvent.class)) {
+        if (current != null) {
             current.hasRow(event);
         }
     }

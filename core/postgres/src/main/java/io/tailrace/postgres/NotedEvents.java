@@ -10,26 +10,23 @@ import org.jspecify.annotations.Nullable;
 public final class NotedEvents {
     /** Reads the notes, empties them and sets the watched names, in this order. */
     private static final String EXCHANGE = """
-            WITH noted AS MATERIALIZED (SELECT current_setting('tailrace.noted_events', true) AS notes,
-                    current_setting('tailrace.watched_events', true) AS watched),
+            WITH noted AS MATERIALIZED (SELECT current_setting('tailrace.noted_events', true) AS notes),
                 renewed AS MATERIALIZED (SELECT *, set_config('tailrace.noted_events', '', true) AS emptied,
                     set_config('tailrace.watched_events', ?, true) AS watching FROM noted)
-            SELECT note->>0, note->>1, note->>2, coalesce(note->>3, '{}'), watched = ''
+            SELECT note->>0, note->>1, note->>2, coalesce(note->>3, '{}')
               FROM renewed, json_array_elements(concat('[', rtrim(notes, ','), ']')::json) note""";
 
-    private static final String FIRST_AGREEING = """
-            SELECT n::integer - 1 FROM unnest(?::text[]::jsonb[]) WITH ORDINALITY p (published, n), CAST(?::text AS jsonb) written
-             WHERE published @> jsonb_strip_nulls(written) OR jsonb_strip_nulls(published) <@ written
-             ORDER BY published <> written, n LIMIT 1""";
+    private static final String ANY_AGREES = """
+            SELECT 1 FROM unnest(?::text[]::jsonb[]) published, CAST(?::text AS jsonb) written
+             WHERE published @> jsonb_strip_nulls(written) OR jsonb_strip_nulls(published) <@ written LIMIT 1""";
 
     /**
      * An event that was written in SQL.
      *
      * @param name without a version suffix
-     * @param hasOverflowed whether later events may be missing from the notes
      */
     public record Note(
-            String name, @Nullable String key, @Nullable String tenant, String json, boolean hasOverflowed) {}
+            String name, @Nullable String key, @Nullable String tenant, String json) {}
 
     private NotedEvents() {}
 
@@ -38,18 +35,16 @@ public final class NotedEvents {
         return Sql.list(
                 connection,
                 EXCHANGE,
-                row -> new Note(
-                        row.getString(1), row.getString(2), row.getString(3), row.getString(4), row.getBoolean(5)),
+                row -> new Note(row.getString(1), row.getString(2), row.getString(3), row.getString(4)),
                 String.join(" ", names));
     }
 
-    /** Returns the index of a payload that contains the written one or is contained in it, or else -1. Null fields do not count. */
-    public static int indexOfAgreeing(Connection connection, List<String> payloads, String written)
-            throws SQLException {
+    /** Returns whether one of the payloads contains the written one or is contained in it. Null fields do not count. */
+    public static boolean anyAgrees(Connection connection, List<String> payloads, String written) throws SQLException {
         var array = connection.createArrayOf(
                 "text", payloads.stream().map(NotedEvents::forJsonb).toArray());
-        List<Integer> found = Sql.list(connection, FIRST_AGREEING, row -> row.getInt(1), array, forJsonb(written));
-        return found.isEmpty() ? -1 : found.get(0);
+        return !Sql.list(connection, ANY_AGREES, row -> row.getInt(1), array, forJsonb(written))
+                .isEmpty();
     }
 
     /** Replaces the escapes of NUL and of surrogates, for which jsonb could abort the transaction. */

@@ -1,5 +1,6 @@
 package io.tailrace.spring;
 
+import io.tailrace.spring.events.SpringClasses;
 import java.lang.reflect.Modifier;
 import java.util.ArrayList;
 import java.util.List;
@@ -70,7 +71,8 @@ record BeanClasses(ConfigurableListableBeanFactory beans) {
         // The factories in aop and beans return objects of the application.
         return isConstructed
                 || Modifier.isFinal(typeOf(name).getModifiers())
-                || creator.matches("org\\.springframework\\.(?!aop\\.|beans\\.).*")
+                || (creator.matches("org\\.springframework\\.(?!aop\\.|beans\\.).*")
+                        && SpringClasses.contain(creator, beans))
                 || (creator.startsWith("io.tailrace.") && name.startsWith("tailrace"));
     }
 

@@ -178,7 +178,7 @@ final class HandlerBeans implements BeanPostProcessor, SmartInitializingSingleto
     List<AnnotatedMethod> methodsOf(Class<?> beanClass) {
         return methodsByClass.computeIfAbsent(ClassUtils.getUserClass(beanClass), type -> {
             try {
-                return type.getName().startsWith("org.springframework.") ? List.of() : AnnotatedMethod.of(type);
+                return AnnotatedMethod.of(type);
             } catch (NoClassDefFoundError e) {
                 LOG.log(
                         System.Logger.Level.DEBUG,

@@ -6,11 +6,11 @@ import io.tailrace.client.CommandChange;
 import io.tailrace.client.CommandState;
 import io.tailrace.client.Event;
 import io.tailrace.client.InboxOutcome;
+import io.tailrace.client.OutboxHook;
 import io.tailrace.client.RowType;
 import io.tailrace.client.TailraceClient;
 import io.tailrace.client.TailraceCommand;
 import io.tailrace.client.TailraceEvent;
-import io.tailrace.spring.events.Doubts;
 import io.tailrace.spring.events.EventTarget;
 import io.tailrace.spring.events.Forwarding;
 import io.tailrace.spring.events.PendingEvents;
@@ -128,7 +128,10 @@ public class TailraceTemplate {
 
     /** Converts an object with {@link TailraceCommand}, so that it can get a deduplication key. */
     public Command command(Object command) {
-        return RowType.toCommand(command, this::toJson);
+        Command row = RowType.toCommand(command, this::toJson);
+        // The application may also pass the command that it schedules to Spring's listeners.
+        OutboxHook.hasRow(command);
+        return row;
     }
 
     /** Publishes the events as one batch and returns their ids in order. */
@@ -225,9 +228,10 @@ public class TailraceTemplate {
     /**
      * Gives a row to an object from Spring's {@code publishEvent}, at the latest when the transaction commits.
      *
+     * @param isStated whether {@code tailrace.application-events} is true
      * @throws IllegalTransactionStateException if there is no transaction that could commit the row
      */
-    void publishByCommit(Object event, Doubts doubts, boolean hasListeners) {
+    void publishByCommit(Object event, boolean isStated, boolean hasListeners) {
         Object holder = TransactionSynchronizationManager.getResource(dataSource);
         boolean canWait = holder != null && TransactionEnds.isOpen(holder);
         requireOpenTransaction(canWait ? OrmCallback.NONE : OrmCallback.current());
@@ -236,7 +240,7 @@ public class TailraceTemplate {
         }
         // Refuses a connection that a query has bound to the transaction of another database.
         mandatory.executeWithoutResult(status -> {});
-        PendingEvents.add(event(event), target, doubts, hasListeners);
+        PendingEvents.add(event(event), target, isStated, hasListeners);
         if (!canWait) {
             PendingEvents.write();
         }

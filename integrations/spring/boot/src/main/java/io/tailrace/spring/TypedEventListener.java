@@ -5,12 +5,9 @@ import io.tailrace.client.TailraceCommand;
 import io.tailrace.client.TailraceEvent;
 import io.tailrace.spring.events.AsyncListeners;
 import io.tailrace.spring.events.Deliveries;
-import io.tailrace.spring.events.Doubts;
 import io.tailrace.spring.events.Forwarding;
 import io.tailrace.spring.events.KafkaConsumers;
 import io.tailrace.spring.events.RegisteredListeners;
-import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.springframework.aop.framework.AopProxyUtils;
@@ -25,17 +22,19 @@ import org.springframework.core.annotation.AnnotationUtils;
 import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.util.function.SingletonSupplier;
 
-/** Writes the objects with {@link TailraceEvent} that pass through Spring's {@code publishEvent} to the outbox. Thread-safe. */
+/**
+ * Writes the objects with {@link TailraceEvent} that pass through Spring's {@code publishEvent} to the outbox, and throws
+ * for one that would get no row. Thread-safe.
+ */
 final class TypedEventListener implements ApplicationListener<ApplicationEvent>, Ordered {
     private static final System.Logger LOG = System.getLogger(TypedEventListener.class.getName());
 
     /** Resolved late: the first event creates this listener, possibly while the data source is being created. */
     private final ObjectProvider<TailraceTemplate> templates;
 
-    private final Set<Class<?>> warned = ConcurrentHashMap.newKeySet();
+    private final Set<String> warned = ConcurrentHashMap.newKeySet();
     private final Set<Class<?>> passedOn = ConcurrentHashMap.newKeySet();
 
-    private final Map<String, Doubts> doubts = new ConcurrentHashMap<>();
     private final SingletonSupplier<KafkaConsumers> consumers;
     private final RegisteredListeners listeners;
 
@@ -59,22 +58,19 @@ final class TypedEventListener implements ApplicationListener<ApplicationEvent>,
     @Override
     public void onApplicationEvent(ApplicationEvent published) {
         Object event = Deliveries.next(published);
-        Class<?> type = event.getClass();
-        TailraceEvent typed = type.getAnnotation(TailraceEvent.class);
-        if (typed != null) {
-            boolean hasRow = !forwarded.contains(typed.value())
-                    && !isPassedOn(event)
-                    && publish(
-                            event,
-                            doubts.computeIfAbsent(typed.value(), name -> new Doubts(name, always)),
-                            listeners.follow(published, typed.value()));
+        String name = Forwarding.nameOf(event.getClass());
+        if (name == null) {
+            return;
+        }
+        boolean hasRow = false;
+        try {
+            hasRow = !forwarded.contains(name) && !isPassedOn(event) && publish(published, event, name);
+        } catch (RuntimeException e) {
+            throw Forwarding.failCommit(e);
+        } finally {
             if (!hasRow) {
-                AsyncListeners.publishedWithoutRow(typed.value());
+                AsyncListeners.publishedWithoutRow(name);
             }
-        } else if (type.isAnnotationPresent(TailraceCommand.class)) {
-            warn(type, "It is a command. Pass it to TailraceTemplate.schedule.");
-        } else if (!warned.contains(type) && AnnotationUtils.findAnnotation(type, TailraceEvent.class) != null) {
-            warn(type, "Only its supertype has @TailraceEvent. Give it its own.");
         }
     }
 
@@ -92,52 +88,66 @@ final class TypedEventListener implements ApplicationListener<ApplicationEvent>,
 
     /** Whoever passes a received event on to Spring's listeners would otherwise receive it again, without end. */
     private boolean isPassedOn(Object event) {
-        Class<?> type = event.getClass();
-        if (!Forwarding.needsRow(event)) {
-            if (passedOn.add(type)) {
-                LOG.log(
-                        System.Logger.Level.INFO,
-                        "publishEvent writes no second row for an object of {0} that was received or already has its row."
-                                + " If you have changed the object into a new event, pass it to TailraceTemplate.publish.",
-                        type.getName());
-            }
-            return true;
+        boolean hasRow = !Forwarding.needsRow(event);
+        if (hasRow && passedOn.add(event.getClass())) {
+            LOG.log(
+                    System.Logger.Level.INFO,
+                    "publishEvent writes no second row for an object of {0} that was received or already has its row."
+                            + " If you have changed the object into a new one, pass it to TailraceTemplate.",
+                    event.getClass().getName());
         }
-        Optional<String> consumer =
-                always ? Optional.empty() : consumers.obtain().runningConsumerOf(type);
-        consumer.ifPresent(
-                name -> warn(
-                        type,
-                        name + " seems to pass on what it has received. Set"
-                                + " tailrace.application-events to true for a row in any case, or to false for none of any type."));
-        return consumer.isPresent();
+        return hasRow;
     }
 
-    private boolean publish(Object event, Doubts ofName, boolean hasListeners) {
+    /** Returns false if the application has written the object before, and no transaction is left to pair the two in. */
+    private boolean publish(ApplicationEvent published, Object event, String name) {
+        Class<?> type = event.getClass();
+        if (!type.isAnnotationPresent(TailraceEvent.class)) {
+            throw new IllegalArgumentException(noRow(
+                    type,
+                    name,
+                    AnnotationUtils.findAnnotation(type, TailraceCommand.class) != null
+                            ? "It is a command. Pass it to TailraceTemplate.schedule."
+                            : "Only its supertype has @TailraceEvent. Give it its own."));
+        }
+        boolean isWritten = Forwarding.takeWrite(event);
+        if (!always && !isWritten) {
+            consumers.obtain().runningConsumerOf(type).ifPresent(consumer -> {
+                throw new IllegalStateException(
+                        consumer + " seems to pass on what it has received, and would receive it again without end."
+                                + Forwarding.remedyForGuess(name));
+            });
+        }
         TailraceTemplate bean = templates.getIfUnique();
         if (bean == null) {
-            warn(event.getClass(), "There are several TailraceTemplate beans. Mark one @Primary.");
-            return false;
+            throw new IllegalStateException(
+                    noRow(type, name, "There are several TailraceTemplate beans. Mark one @Primary."));
         }
+        boolean hasListeners = listeners.follow(published, name);
         try {
             // A proxy of another class loader would not pass a package-private call on.
             (AopProxyUtils.getSingletonTarget(bean) instanceof TailraceTemplate target ? target : bean)
-                    .publishByCommit(event, ofName, hasListeners);
-            return true;
+                    .publishByCommit(event, always, hasListeners);
         } catch (IllegalTransactionStateException e) {
-            warn(event.getClass(), String.valueOf(e.getMessage()));
-            return false;
+            if (isWritten) {
+                return false;
+            }
+            throw new IllegalTransactionStateException(noRow(type, name, String.valueOf(e.getMessage())), e);
         }
-    }
-
-    /** An exception would keep the event from the other listeners, of which one may write it in its own transaction. */
-    private void warn(Class<?> type, String causeAndFix) {
-        if (warned.add(type)) {
+        // A listener that drops an event, or writes it in SQL outside the transaction, does nothing that Tailrace could
+        // observe.
+        if (hasListeners && !always && warned.add(name)) {
             LOG.log(
                     System.Logger.Level.WARNING,
-                    "publishEvent writes no row for {0}. {1}",
-                    type.getName(),
-                    causeAndFix);
+                    "publishEvent writes rows for " + name + ", which also has listeners in the application."
+                            + " Tailrace cannot see every way in which they may filter or forward it."
+                            + Forwarding.remedyForGuess(name));
         }
+        return true;
+    }
+
+    private static String noRow(Class<?> type, String name, String causeAndFix) {
+        return "publishEvent cannot write a row for %s. %s If only your listeners are to get it, add %s to tailrace.forwarded-events."
+                .formatted(type.getName(), causeAndFix, name);
     }
 }

@@ -2,6 +2,7 @@ package io.tailrace.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import com.zaxxer.hikari.HikariDataSource;
 import io.tailrace.client.Event;
@@ -37,9 +38,11 @@ import org.springframework.context.ApplicationEventPublisher;
 import org.springframework.context.ApplicationListener;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 import org.springframework.context.event.EventListener;
+import org.springframework.context.event.SimpleApplicationEventMulticaster;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.kafka.annotation.KafkaListener;
+import org.springframework.samples.petclinic.Clinic;
 import org.springframework.scheduling.annotation.Async;
 import org.springframework.scheduling.annotation.EnableAsync;
 import org.springframework.transaction.PlatformTransactionManager;
@@ -55,6 +58,7 @@ import tools.jackson.databind.json.JsonMapper;
 /** Typed events that are published in Spring's way, also by applications that write them to the outbox themselves. */
 @RealParts
 class ApplicationEventsTest {
+    private static final String BOTH_SETTINGS = "tailrace.forwarded-events.*tailrace.application-events";
     private static final ThreadLocal<String> TENANT = new ThreadLocal<>();
 
     private final AnnotationConfigApplicationContext context = new AnnotationConfigApplicationContext();
@@ -62,7 +66,7 @@ class ApplicationEventsTest {
     private final DataSourceTransactionManager manager = new DataSourceTransactionManager(pool);
     private final JdbcTemplate jdbc = new JdbcTemplate(pool);
     private final List<String> warnings = new CopyOnWriteArrayList<>();
-    private final Logger doubts = Logger.getLogger("io.tailrace.spring.events.Doubts");
+    private final Logger logger = Logger.getLogger(TypedEventListener.class.getName());
     private TailraceTemplate tailrace;
 
     @TailraceEvent("sales.placed")
@@ -79,6 +83,19 @@ class ApplicationEventsTest {
 
     @TailraceEvent("sales.checked")
     record Checked(@OrderingKey String order, int step) {}
+
+    @TailraceEvent("sales.base")
+    static class Base {}
+
+    @TailraceEvent("sales.unwritable")
+    static class Unwritable {
+        public int getStep() {
+            throw new IllegalStateException("not loaded");
+        }
+    }
+
+    @TailraceCommand("ship")
+    record Ship(int order) {}
 
     record Listeners(TailraceTemplate tailrace, PlatformTransactionManager manager, ApplicationEventPublisher events) {
         @EventListener
@@ -195,7 +212,7 @@ class ApplicationEventsTest {
         TailraceTemplateTest.migrate(stack);
         pool.setJdbcUrl(stack.jdbcUrl());
         pool.setMinimumIdle(1);
-        doubts.setFilter(line -> line.getLevel().equals(Level.WARNING) && warnings.add(line.getMessage()));
+        logger.setFilter(line -> line.getLevel().equals(Level.WARNING) && warnings.add(line.getMessage()));
         start(context);
         tailrace = context.getBean(TailraceTemplate.class);
     }
@@ -212,7 +229,7 @@ class ApplicationEventsTest {
 
     @AfterEach
     void close() {
-        doubts.setFilter(null);
+        logger.setFilter(null);
         context.close();
     }
 
@@ -230,7 +247,6 @@ class ApplicationEventsTest {
         assertThat(takeRows()).containsExactly("1 north", "2", "3", "4", "4");
 
         rollBack(Propagation.REQUIRED, () -> context.publishEvent(placed(0)));
-        context.publishEvent(placed(0));
         commit(() -> {
             rollBack(Propagation.NESTED, () -> context.publishEvent(placed(0)));
             context.publishEvent(placed(2));
@@ -299,16 +315,13 @@ class ApplicationEventsTest {
     }
 
     @Test
-    void onlyTheSettingLetsAListenerDecideAloneAndAConsumerRepeatsNothing() {
+    void onlyTheSettingLetsAListenerDecideAlone() {
         List<Object> events = List.of(new Filtered(0), new Filtered(1), new Renamed(2), new Answered(3), placed(5));
-        commit(() -> {
-            events.forEach(context::publishEvent);
-            context.getBean(Listeners.class).consume(List.of(placed(6)));
-        });
+        commit(() -> events.forEach(context::publishEvent));
         assertThat(takeRows()).containsExactlyInAnyOrder("0", "1", "2", "2 own", "3", "4", "5");
         assertThat(warnings)
-                .anyMatch(line -> line.matches(".*only some.*sales.filtered.*tailrace.forwarded-events.*"))
-                .anyMatch(line -> line.matches(".*sales.renamed.*sales.other.*tailrace.forwarded-events.*"));
+                .anyMatch(line -> line.matches(".*sales.filtered.*tailrace.forwarded-events.*"))
+                .anyMatch(line -> line.matches(".*sales.renamed.*tailrace.forwarded-events.*"));
 
         try (var stated = new AnnotationConfigApplicationContext()) {
             TestPropertyValues.of("tailrace.forwarded-events=sales.filtered,sales.renamed")
@@ -338,12 +351,32 @@ class ApplicationEventsTest {
     }
 
     @Test
-    void aListenersOwnRowOfTheNameAndKeyTakesTheEventsPlace() {
+    void aListenersSimilarRowIsRefusedUntilASettingDecides() {
         Consumer<Object> enriched = event -> tailrace.publish(rebuilt(event, ", \"more\": true"));
-        assertThat(rowsWith(ApplicationListener.forPayload(enriched))).containsExactly("1 own", "2 own");
-        assertThat(rowsWith(in(TransactionPhase.BEFORE_COMMIT, enriched))).containsExactly("1 own", "2 own");
-        assertThat(rowsWith(in(
-                        TransactionPhase.AFTER_COMMIT, event -> commit(() -> tailrace.publish(rebuilt(event, ""))))))
+        Consumer<Object> shortened = event -> jdbc.update(
+                "INSERT INTO tailrace.outbox (event_name, payload) VALUES ('sales.placed', json_build_object('step', ?))",
+                ((Placed) event).step());
+        List<Throwable> caught = new ArrayList<>();
+        for (Consumer<Object> similar : List.of(enriched, shortened)) {
+            assertRefused(ApplicationListener.forPayload(similar), BOTH_SETTINGS);
+            assertRefused(in(TransactionPhase.BEFORE_COMMIT, similar), BOTH_SETTINGS);
+            assertRefused(
+                    in(
+                            TransactionPhase.BEFORE_COMMIT,
+                            event -> caught.add(catchThrowable(() -> similar.accept(event)))),
+                    BOTH_SETTINGS);
+            with("tailrace.application-events=true", stated -> {
+                stated.addApplicationListener(ApplicationListener.forPayload(similar));
+                commit(() -> stated.publishEvent(placed(1)));
+                assertThat(takeRows()).hasSize(2);
+            });
+            with("tailrace.forwarded-events=sales.placed", listed -> {
+                listed.addApplicationListener(ApplicationListener.forPayload(similar));
+                commit(() -> listed.publishEvent(placed(1)));
+                assertThat(takeRows()).hasSize(1);
+            });
+        }
+        assertThat(rowsWith(in(TransactionPhase.AFTER_COMMIT, event -> commit(() -> tailrace.publish(plainly(event))))))
                 .containsExactly("1", "2");
 
         assertThat(rowsWith(ApplicationListener.forPayload(event -> tailrace.publish(new Placed("child", 9)))))
@@ -361,7 +394,6 @@ class ApplicationEventsTest {
     void aListenersNextEventOfTheTypeOrItsNewerVersionCostsNoRow() {
         assertThat(rowsWith(ApplicationListener.forPayload(event -> forward(placed(9)))))
                 .containsExactly("1", "9 own", "2", "9 own");
-        assertThat(warnings).anyMatch(line -> line.contains("cannot tell"));
         assertThat(rowsWith(ApplicationListener.forPayload(
                         event -> tailrace.publish(rebuilt(event, "").version(2)))))
                 .containsExactly("1", "1 own", "2", "2 own");
@@ -370,8 +402,7 @@ class ApplicationEventsTest {
         record Noted(int step, Optional<String> note) {}
         context.addApplicationListener(
                 ApplicationListener.forPayload(event -> forward(new Noted(1, Optional.of("filled")))));
-        commit(() -> context.publishEvent(new Noted(1, Optional.empty())));
-        assertThat(takeRows()).containsExactly("1 own");
+        assertRefused(() -> commit(() -> context.publishEvent(new Noted(1, Optional.empty()))), BOTH_SETTINGS);
     }
 
     @Test
@@ -379,13 +410,13 @@ class ApplicationEventsTest {
         List<Runnable> tasks = new ArrayList<>();
         try (var async = new AnnotationConfigApplicationContext()) {
             async.registerBean("taskExecutor", Executor.class, () -> task -> tasks.add(0, task));
-            async.registerBean(Port.class, () -> event -> commit(() -> tailrace.publish(rebuilt(event, ""))));
+            async.registerBean(Port.class, () -> event -> commit(() -> tailrace.publish(plainly(event))));
             async.register(Background.class);
             start(async);
             commit(() -> List.of(placed(1), placed(1), placed(2)).forEach(async::publishEvent));
             async.getBean(Background.class).runJob();
             onAnotherThread(tasks.remove(0));
-            assertThat(takeRows()).containsExactly("1", "1", "2", "1 own");
+            assertThat(takeRows()).containsExactly("1", "1", "2", "1");
             assertThat(tasks).hasSize(3);
             tasks.forEach(ApplicationEventsTest::onAnotherThread);
             assertThat(takeRows()).isEmpty();
@@ -438,10 +469,10 @@ class ApplicationEventsTest {
     }
 
     @Test
-    void sqlForwardsAnEventUnlessItsPayloadContradictsIt() {
+    void sqlForwardsAnEqualEvent() {
         Consumer<Object> insert = event -> jdbc.update("""
                 INSERT INTO tailrace.outbox (event_name, ordering_key, payload, headers)
-                VALUES ('sales.placed', 'o-1', json_build_object('step', ?), '{"by": "own"}')""", ((Placed) event).step());
+                VALUES ('sales.placed', 'o-1', ?::json, '{"by": "own"}')""", tailrace.toJson(event));
         assertThat(rowsWith(in(TransactionPhase.BEFORE_COMMIT, insert))).containsExactly("1 own", "2 own");
         assertThat(rowsWith(ApplicationListener.forPayload(event -> jdbc.queryForList(
                         "SELECT tailrace.emit('sales.placed', 'o-1', ?::json)", tailrace.toJson(event)))))
@@ -462,17 +493,122 @@ class ApplicationEventsTest {
     }
 
     @Test
-    void aForwarderThatComesAfterAnotherRowOfTheKeyIsPairedOrReported() {
+    void aForwarderThatComesAfterAnotherRowOfTheKeyIsPairedOrRefused() {
         context.addApplicationListener(ApplicationListener.forPayload(
                 event -> tailrace.publish(Event.of("trail.logged").key("o-1").header("by", "audit"))));
-        assertThat(rowsWith(ApplicationListener.forPayload(this::forward))).containsExactly("1", "audit", "2", "audit");
-        assertThat(warnings).noneMatch(line -> line.contains("cannot tell"));
+        assertThat(rowsWith(ApplicationListener.forPayload(tailrace::publish)))
+                .containsExactly("1", "audit", "2", "audit");
 
-        assertThat(rowsWith(in(
+        assertRefused(ApplicationListener.forPayload(this::forward), "would be lost.*tailrace.forwarded-events");
+        assertRefused(
+                in(
                         TransactionPhase.BEFORE_COMMIT,
-                        event -> jdbc.update("INSERT INTO tailrace.outbox (event_name) VALUES ('sales.placed')"))))
-                .hasSize(6);
-        assertThat(warnings).anyMatch(line -> line.contains("cannot tell"));
+                        event -> jdbc.update(
+                                "INSERT INTO tailrace.outbox (event_name, payload) VALUES ('sales.placed', ?::json)",
+                                tailrace.toJson(event))),
+                "would double.*tailrace.forwarded-events");
+    }
+
+    @Test
+    void headersThatComeAfterTheCommitAreRefusedAtEachAttempt() {
+        List<Throwable> refusals = new ArrayList<>();
+        Consumer<Object> attempt = event -> refusals.add(catchThrowable(() -> commit(() -> forward(event))));
+        assertThat(rowsWith(in(TransactionPhase.AFTER_COMMIT, attempt.andThen(attempt))))
+                .containsExactly("1", "2");
+        assertThat(refusals)
+                .hasSize(4)
+                .allSatisfy(refusal -> assertThat(refusal).hasMessageContaining("would be lost"));
+    }
+
+    @Test
+    void throwsWithoutATransactionThatCanWrite() {
+        Runnable publish = () -> context.publishEvent(placed(1));
+        assertRefused(publish, "No transaction.*sales.placed to tailrace.forwarded-events");
+        assertRefused(publish, "No transaction");
+
+        TransactionTemplate reading = transaction(Propagation.REQUIRED);
+        reading.setReadOnly(true);
+        assertRefused(() -> reading.executeWithoutResult(status -> publish.run()), "read-only");
+
+        List<Throwable> afterCommit = new ArrayList<>();
+        context.addApplicationListener(
+                in(TransactionPhase.AFTER_COMMIT, event -> afterCommit.add(catchThrowable(publish::run))));
+        commit(() -> context.publishEvent("not typed"));
+        assertThat(afterCommit).singleElement().asString().contains("already ended");
+    }
+
+    @Test
+    void throwsForWhatIsNoEventOrMayHaveBeenReceived() {
+        assertRefused(() -> commit(() -> context.publishEvent(new Base() {})), "Only its supertype");
+        assertRefused(() -> commit(() -> context.publishEvent(new Ship(1))), "TailraceTemplate.schedule");
+        assertRefused(() -> commit(() -> context.getBean(Listeners.class).consume(List.of(placed(1)))), BOTH_SETTINGS);
+        with("tailrace.application-events=true", stated -> {
+            commit(() -> stated.getBean(Listeners.class).consume(List.of(placed(1))));
+            assertThat(takeRows()).containsExactly("1");
+        });
+        context.registerBean("second", TailraceTemplate.class, () -> tailrace);
+        assertRefused(() -> commit(() -> context.publishEvent(placed(1))), "@Primary");
+    }
+
+    @Test
+    void doesNotThrowForAListedNameOrAnObjectThatHasItsRow() {
+        with("tailrace.forwarded-events=sales.placed,sales.base,ship", listed -> {
+            List.of(placed(1), new Base() {}, new Ship(1)).forEach(listed::publishEvent);
+            commit(() -> listed.getBean(Listeners.class).consume(List.of(placed(1))));
+        });
+        assertThat(takeRows()).isEmpty();
+
+        Placed written = placed(1);
+        Placed undone = placed(2);
+        commit(() -> {
+            Ship ship = new Ship(1);
+            tailrace.schedule(ship);
+            context.publishEvent(ship);
+            tailrace.publish(written);
+        });
+        rollBack(Propagation.REQUIRED, () -> tailrace.publish(undone));
+        context.publishEvent(written);
+        assertThat(takeRows()).containsExactly("1");
+        assertRefused(() -> context.publishEvent(written), "No transaction");
+        assertRefused(() -> context.publishEvent(undone), "No transaction");
+    }
+
+    @Test
+    void anExceptionThatTheMulticasterSwallowsFailsTheCommit() {
+        var multicaster = context.getBean(SimpleApplicationEventMulticaster.class);
+        multicaster.setErrorHandler(swallowed -> {});
+        multicaster.setTaskExecutor(neverRun -> {});
+        for (Object event : List.of(new Ship(1), new Unwritable())) {
+            assertRefused(
+                    () -> commit(() -> {
+                        tailrace.publish(placed(1));
+                        context.publishEvent(event);
+                    }),
+                    "cannot commit");
+        }
+        commit(() -> {
+            context.publishEvent(placed(1));
+            rollBack(Propagation.NESTED, () -> context.publishEvent(new Ship(1)));
+        });
+        assertThat(takeRows()).containsExactly("1");
+    }
+
+    @Test
+    void seesConsumersInAPackageThatBeginsLikeSprings() {
+        context.registerBean(Clinic.Relay.class);
+        assertRefused(
+                () -> commit(() -> context.getBean(Clinic.Relay.class).consume(new Clinic.Booked(1))), BOTH_SETTINGS);
+    }
+
+    @Test
+    void seesListenersInAPackageThatBeginsLikeSprings() {
+        try (var clinic = new AnnotationConfigApplicationContext()) {
+            clinic.register(Clinic.class);
+            clinic.registerBean(Clinic.Forwarder.class, () -> new Clinic.Forwarder(jdbc));
+            start(clinic);
+            commit(() -> clinic.publishEvent(new Clinic.Booked(1)));
+            assertThat(takeRows()).containsExactly("1");
+        }
     }
 
     @Test
@@ -502,8 +638,6 @@ class ApplicationEventsTest {
 
     @Test
     void batchesTakeRecords() {
-        @TailraceCommand("ship")
-        record Ship(int order) {}
         commit(() -> {
             context.publishEvent(placed(1));
             assertThat(tailrace.publishAll(List.of(placed(2), placed(1), placed(3))))
@@ -535,10 +669,17 @@ class ApplicationEventsTest {
     }
 
     private static Event rebuilt(Object event, String moreFields) {
+        return plainly(event, moreFields).header("by", "own");
+    }
+
+    private static Event plainly(Object event) {
+        return plainly(event, "");
+    }
+
+    private static Event plainly(Object event, String moreFields) {
         return Event.of("sales.placed")
                 .key("o-1")
-                .json("{\"order\": \"o-1\", \"step\": " + ((Placed) event).step() + moreFields + "}")
-                .header("by", "own");
+                .json("{\"order\": \"o-1\", \"step\": " + ((Placed) event).step() + moreFields + "}");
     }
 
     private static ApplicationListener<?> in(TransactionPhase phase, Consumer<Object> listener) {
@@ -551,9 +692,29 @@ class ApplicationEventsTest {
 
     private List<String> rowsWith(ApplicationListener<?> listener) {
         context.addApplicationListener(listener);
-        commit(() -> List.of(placed(1), placed(2)).forEach(context::publishEvent));
-        context.removeApplicationListener(listener);
+        try {
+            commit(() -> List.of(placed(1), placed(2)).forEach(context::publishEvent));
+        } finally {
+            context.removeApplicationListener(listener);
+        }
         return takeRows();
+    }
+
+    private void assertRefused(ApplicationListener<?> listener, String pattern) {
+        assertRefused(() -> rowsWith(listener), pattern);
+    }
+
+    private void assertRefused(Runnable call, String pattern) {
+        assertThatThrownBy(call::run).message().containsPattern(pattern);
+        assertThat(takeRows()).isEmpty();
+    }
+
+    private void with(String setting, Consumer<AnnotationConfigApplicationContext> test) {
+        // Closing it would close the pool.
+        var other = new AnnotationConfigApplicationContext();
+        TestPropertyValues.of(setting).applyTo(other);
+        start(other);
+        test.accept(other);
     }
 
     private void commit(Runnable work) {

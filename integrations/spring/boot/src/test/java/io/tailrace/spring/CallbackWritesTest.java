@@ -17,7 +17,6 @@ import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.handler.Result;
 import io.tailrace.executor.handler.RunningCommand;
 import io.tailrace.runtime.Tailrace;
-import io.tailrace.spring.events.Doubts;
 import io.tailrace.spring.events.PendingEvents;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
@@ -218,7 +217,7 @@ class CallbackWritesTest {
                 .unwrap(SessionFactoryImplementor.class)
                 .getStatistics();
         statistics.setStatisticsEnabled(true);
-        CALLBACK.set(step -> typed.publishByCommit(new Typed(step), new Doubts("typed", true), true));
+        CALLBACK.set(step -> typed.publishByCommit(new Typed(step), true, true));
         commit(() -> entities.persist(new Item()), () -> List.of("a", "b", "c").forEach(CALLBACK.get()));
         assertThat(takeEvents()).hasSize(5);
         assertThat(statistics.getFlushCount())

@@ -24,6 +24,7 @@ import org.springframework.context.annotation.Scope;
 import org.springframework.context.annotation.ScopedProxyMode;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
+import org.springframework.samples.petclinic.Clinic;
 import org.springframework.scheduling.annotation.Async;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.annotation.EnableTransactionManagement;
@@ -184,6 +185,25 @@ class HandlerBeansTest {
                                 .limits())
                         .map(limit -> limit.name() + ": " + limit.describe())
                         .containsExactlyInAnyOrder("plain: rate 7/m", "ledger-sales-all: max-running 2"));
+    }
+
+    @Test
+    void findsHandlersInAPackageThatBeginsLikeSprings() {
+        runner.withBean(Clinic.Reminders.class)
+                .run(context ->
+                        assertThat(context.getBean(Handlers.class).names()).contains("remind"));
+    }
+
+    @Test
+    void theEarlyCheckDoesNotTrustTheDeclaredTypesOfSuchAPackage() {
+        new ApplicationContextRunner()
+                .withUserConfiguration(Clinic.class, Clinic.Vague.class)
+                .withInitializer(context ->
+                        context.addBeanFactoryPostProcessor(new LazyInitializationBeanFactoryPostProcessor()))
+                .run(context -> assertThat(new BeanClasses(context.getBeanFactory()).all())
+                        .filteredOn(bean -> bean.name().equals("reminders"))
+                        .map(BeanClasses.Entry::isCertain)
+                        .containsExactly(false));
     }
 
     @Test

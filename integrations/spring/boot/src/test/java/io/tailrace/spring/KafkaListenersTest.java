@@ -28,6 +28,7 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.StringSerializer;
+import org.apache.kafka.tools.consumer.group.ConsumerGroupCommand;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -42,13 +43,18 @@ import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.kafka.annotation.KafkaHandler;
 import org.springframework.kafka.annotation.KafkaListener;
+import org.springframework.kafka.annotation.KafkaListenerConfigurer;
 import org.springframework.kafka.config.ContainerPostProcessor;
 import org.springframework.kafka.config.KafkaListenerContainerFactory;
+import org.springframework.kafka.config.KafkaListenerEndpointRegistrar;
 import org.springframework.kafka.listener.AbstractMessageListenerContainer;
 import org.springframework.kafka.listener.DefaultErrorHandler;
+import org.springframework.messaging.converter.MessageConversionException;
 import org.springframework.messaging.handler.annotation.Header;
 import org.springframework.scheduling.annotation.Async;
 import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.validation.Validator;
+import org.springframework.validation.annotation.Validated;
 import tools.jackson.databind.json.JsonMapper;
 
 @RealParts
@@ -122,6 +128,35 @@ class KafkaListenersTest {
         @KafkaHandler
         void paid(PaidAsText paid) {
             seen.add(paid.order());
+        }
+    }
+
+    static class Demanding extends Recording {
+        @KafkaListener(topics = "${topic}", groupId = "${topic}.typed", containerFactory = FACTORY)
+        void paid(@Validated Paid paid, @Header("shop") int shop) {
+            seen.add(paid);
+        }
+    }
+
+    @KafkaListener(topics = "${topic}", groupId = "${topic}.default", containerFactory = FACTORY)
+    static class DemandingDefault extends Recording {
+        @KafkaHandler(isDefault = true)
+        void other(ConsumerRecord<String, byte[]> record, @Header("shop") int shop) {
+            seen.add(record.offset());
+            if (seen.size() == 1) {
+                throw new MessageConversionException("of the method's own work");
+            }
+        }
+    }
+
+    static class Positive implements KafkaListenerConfigurer {
+        @Override
+        public void configureKafkaListeners(KafkaListenerEndpointRegistrar registrar) {
+            registrar.setValidator(Validator.forType(Paid.class, (paid, errors) -> {
+                if (paid.order() < 0) {
+                    errors.reject("negative");
+                }
+            }));
         }
     }
 
@@ -206,9 +241,9 @@ class KafkaListenersTest {
             send(producer, order(3), "ce_type=sales.placed", "ce_eventversion=2");
             send(producer, order(4), "ce_type=sales.shipped");
             send(producer, order(4), "ce_type=sales.shipped");
-            send(producer, order(5), "ce_type=sales.placed", "ce_eventversion=x");
+            send(producer, null, "ce_type=sales.placed.v3");
             send(producer, null, "ce_type=sales.paid");
-            send(producer, order(6));
+            send(producer, null);
             send(producer, order(7), "ce_type=sales.paid");
             producer.commitTransaction();
         }
@@ -224,9 +259,9 @@ class KafkaListenersTest {
                     assertThat(String.join("\n", log))
                             .containsSubsequence(
                                     "no method for sales.shipped",
-                                    "ce_eventversion is invalid",
+                                    "offset=7, because it has no payload",
                                     "offset=8, because it has no payload",
-                                    "no event name");
+                                    "offset=9, because it has no payload");
                     await().atMost(PATIENCE)
                             .untilAsserted(() -> assertThat(context.getBean(Plain.class).seen)
                                     .hasSize(10)
@@ -279,10 +314,63 @@ class KafkaListenersTest {
         moveGroup(stack, loggedOffset("reset the group to that offset"));
         readUntilItWaits.run();
         assertThat(log.get(0)).contains("skipped the record");
-        moveGroup(stack, loggedOffset("move the group past that offset") + 1);
+        runAdvisedCommand(stack);
         application.run(context -> awaitCommit(stack, "typed", 5));
 
         assertThat(listener.seen).containsExactly(new Paid(1), new Paid(2), new Paid(2), new Paid(4));
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "{\"order\": -7777} | ce_type=sales.paid shop=1 | fails validation",
+                "null | ce_type=sales.paid shop=1 | cannot be read",
+                "{\"order\": 7777} | ce_type=sales.paid shop=1 ce_eventversion=x | ce_eventversion is invalid",
+                "{\"order\": 7777} | shop=1 | no event name",
+                "{\"order\": 7777} | ce_type=sales.paid | Missing header 'shop'",
+                "{\"order\": 7777} | ce_type=sales.paid shop=x | does not fit"
+            })
+    void waitsAtARecordThatTheMethodCannotTakeUntilTheAdvisedCommandSkipsIt(
+            String payload, String headers, String problem, Stack stack) {
+        try (var producer = producer(stack, Map.of())) {
+            send(producer, payload, headers.split(" "));
+            send(producer, order(2), "ce_type=sales.paid", "shop=1");
+        }
+        var listener = new Demanding();
+        var application = application(stack)
+                .withBean(ObjectMapper.class, ObjectMapper::new)
+                .withBean(Positive.class)
+                .withBean(Demanding.class, () -> listener);
+        application.run(context -> await().atMost(PATIENCE).until(() -> log.size() > 1 || !listener.seen.isEmpty()));
+        assertThat(listener.seen).isEmpty();
+        assertThat(log)
+                .allSatisfy(line -> assertThat(line.replace(topic, ""))
+                        .contains("waits at", problem)
+                        .doesNotContain("7777"));
+
+        runAdvisedCommand(stack);
+        application.run(context -> awaitCommit(stack, "typed", 2));
+        assertThat(listener.seen).containsExactly(new Paid(2));
+    }
+
+    @Test
+    void aTombstoneThatTheDefaultMethodCannotTakeIsSkippedButItsFailureIsRetried(Stack stack) {
+        try (var producer = producer(stack, Map.of())) {
+            send(producer, null);
+            send(producer, null, "shop=x");
+            send(producer, null, "shop=1");
+        }
+        var listener = new DemandingDefault();
+        application(stack)
+                .withBean(ObjectMapper.class, ObjectMapper::new)
+                .withBean(DemandingDefault.class, () -> listener)
+                .run(context -> {
+                    await().atMost(PATIENCE).until(() -> log.size() > 2);
+                    assertThat(log.get(1)).contains("skipped", "offset=1");
+                    awaitCommit(stack, "default", 3);
+                });
+        assertThat(listener.seen).containsExactly(2L, 2L);
     }
 
     @Test
@@ -386,6 +474,12 @@ class KafkaListenersTest {
         String line =
                 log.stream().filter(each -> each.contains(advice)).findFirst().orElseThrow();
         return Long.parseLong(line.replaceFirst("(?s).*offset=(\\d+).*", "$1"));
+    }
+
+    private void runAdvisedCommand(Stack stack) {
+        String arguments = log.get(log.size() - 1).replaceFirst("(?s).*kafka-consumer-groups.sh (.*--execute).*", "$1");
+        ConsumerGroupCommand.main(
+                arguments.replace("SERVER", stack.bootstrapServers()).split(" "));
     }
 
     private void moveGroup(Stack stack, long offset) {

@@ -1,15 +1,18 @@
 package io.tailrace.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tailrace.client.Command;
 import io.tailrace.client.CommandChange;
 import io.tailrace.client.CommandState.State;
 import io.tailrace.client.Event;
+import io.tailrace.client.TailraceCommand;
 import io.tailrace.client.TailraceEvent;
 import io.tailrace.contract.schedule.Schedule;
 import io.tailrace.executor.handler.CommandHandler;
 import io.tailrace.executor.handler.Result;
+import io.tailrace.executor.method.OnCommand;
 import io.tailrace.executor.method.OnEvent;
 import io.tailrace.spring.JpaTransactionsTest.Effect;
 import io.tailrace.spring.test.TailraceTest;
@@ -83,8 +86,16 @@ class TestSliceTest {
     @TailraceEvent("sales.placed")
     record Placed(int order) {}
 
-    /** Passes its event on to Spring's listeners, and publishes another. */
+    @TailraceCommand("announce")
+    record Announce(int order) {}
+
+    /** Passes its event or command on to Spring's listeners, and publishes another event. */
     record Relay(ApplicationEventPublisher events) {
+        @OnCommand
+        void announce(Announce command) {
+            events.publishEvent(command);
+        }
+
         @OnEvent(subscription = "relay")
         Result relay(Placed placed) {
             events.publishEvent(placed);
@@ -158,6 +169,10 @@ class TestSliceTest {
             assertThat(testing.published(Placed.class))
                     .extracting(Placed::order)
                     .containsExactly(1, 13, -1);
+
+            assertThat(testing.run(tailrace.command(new Announce(1))).error()).isEmpty();
+            assertThatThrownBy(() -> events.publishEvent(new Announce(2))).hasMessageContaining("It is a command");
+            assertThat(testing.published(Placed.class)).hasSize(3);
         }
 
         void runsSchedules() throws SQLException {

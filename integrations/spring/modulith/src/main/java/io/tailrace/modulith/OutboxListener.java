@@ -3,13 +3,17 @@ package io.tailrace.modulith;
 import io.tailrace.client.OutboxHook;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.spring.TailraceTemplate;
+import io.tailrace.spring.events.Forwarding;
+import io.tailrace.spring.events.SpringClasses;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.context.ApplicationEvent;
 import org.springframework.context.ApplicationListener;
 import org.springframework.context.PayloadApplicationEvent;
 import org.springframework.core.Ordered;
+import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.modulith.events.EventExternalizationConfiguration;
+import org.springframework.modulith.events.Externalized;
 import org.springframework.modulith.events.core.EventSerializer;
 import org.springframework.util.function.SingletonSupplier;
 
@@ -19,6 +23,7 @@ import org.springframework.util.function.SingletonSupplier;
  */
 final class OutboxListener implements ApplicationListener<ApplicationEvent>, Ordered, SmartInitializingSingleton {
     private final EventExternalizationConfiguration configuration;
+    private final BeanFactory beans;
 
     // Resolved late: the first event creates this listener, possibly while the data source is being created.
     private final SingletonSupplier<TailraceTemplate> tailrace;
@@ -26,6 +31,7 @@ final class OutboxListener implements ApplicationListener<ApplicationEvent>, Ord
 
     OutboxListener(EventExternalizationConfiguration configuration, BeanFactory beans) {
         this.configuration = configuration;
+        this.beans = beans;
         tailrace = SingletonSupplier.of(() -> require(beans, TailraceTemplate.class, "configure a primary DataSource"));
         converter = SingletonSupplier.of(() -> new EventConverter(
                 configuration, require(beans, EventSerializer.class, "add spring-modulith-events-jackson"), beans));
@@ -41,7 +47,7 @@ final class OutboxListener implements ApplicationListener<ApplicationEvent>, Ord
     public void onApplicationEvent(ApplicationEvent published) {
         if (published instanceof PayloadApplicationEvent<?> wrapper) {
             publishIfSelected(wrapper.getPayload());
-        } else if (!published.getClass().getName().startsWith("org.springframework.")) {
+        } else if (!isSprings(published.getClass())) {
             // A broad selection also matches Spring's lifecycle events, which have no transaction.
             publishIfSelected(published);
         }
@@ -59,9 +65,18 @@ final class OutboxListener implements ApplicationListener<ApplicationEvent>, Ord
         return HIGHEST_PRECEDENCE;
     }
 
+    private boolean isSprings(Class<?> type) {
+        return SpringClasses.contain(type.getName(), beans)
+                && !AnnotatedElementUtils.hasAnnotation(type, Externalized.class);
+    }
+
     private void publishIfSelected(Object event) {
         if (configuration.supports(event)) {
-            tailrace.obtain().publish(converter.obtain().convert(event));
+            try {
+                tailrace.obtain().publish(converter.obtain().convert(event));
+            } catch (RuntimeException e) {
+                throw Forwarding.failCommit(e);
+            }
             OutboxHook.hasRow(event);
         }
     }

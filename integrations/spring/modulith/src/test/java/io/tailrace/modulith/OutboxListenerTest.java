@@ -36,6 +36,7 @@ import org.springframework.modulith.events.ExternalizationMode;
 import org.springframework.modulith.events.Externalized;
 import org.springframework.modulith.events.config.EventPublicationAutoConfiguration;
 import org.springframework.modulith.events.support.EventExternalizerModuleListener;
+import org.springframework.samples.petclinic.VisitBooked;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
@@ -65,6 +66,12 @@ class OutboxListenerTest {
             super(id);
         }
     }
+
+    @TailraceEvent("sales.payment")
+    interface Payment {}
+
+    @Externalized("orders")
+    record OrderPaid(String id) implements Payment {}
 
     static class Shipping {
         @Order(0)
@@ -107,6 +114,33 @@ class OutboxListenerTest {
                     assertThat(rows(context, "event_name, ordering_key"))
                             .containsExactly("orders.order-completed o-1", "orders.order-shipped");
                 });
+    }
+
+    @Test
+    void writesAnEventOfAPackageThatBeginsLikeSpringsAndOneWithATypedSupertype(Stack stack) throws Exception {
+        var all = EventExternalizationConfiguration.externalizing().select(event -> true);
+        withDatabase(stack)
+                .withBean(EventExternalizationConfiguration.class, all::build)
+                .run(context -> {
+                    transaction(context).executeWithoutResult(status -> {
+                        context.publishEvent(new VisitBooked("v-1"));
+                        context.publishEvent(new OrderPaid("o-1"));
+                    });
+                    assertThat(rows(context, "event_name")).containsExactly("visits.visit-booked", "orders.order-paid");
+                });
+    }
+
+    @Test
+    void anExceptionThatTheMulticasterSwallowsFailsTheCommit(Stack stack) throws Exception {
+        @Externalized("audit")
+        record Misnamed() {}
+        var multicaster = new SimpleApplicationEventMulticaster();
+        multicaster.setErrorHandler(swallowed -> {});
+        withDatabase(stack)
+                .withBean("applicationEventMulticaster", SimpleApplicationEventMulticaster.class, () -> multicaster)
+                .run(context -> assertThatThrownBy(() -> transaction(context)
+                                .executeWithoutResult(status -> context.publishEvent(new Misnamed())))
+                        .hasMessageContainingAll("cannot commit", "no valid event name"));
     }
 
     @Test

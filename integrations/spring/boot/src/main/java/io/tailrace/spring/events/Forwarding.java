@@ -1,23 +1,24 @@
 package io.tailrace.spring.events;
 
 import io.tailrace.client.OutboxHook;
+import io.tailrace.client.TailraceCommand;
+import io.tailrace.client.TailraceEvent;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.springframework.core.annotation.AnnotationUtils;
 import org.springframework.util.ReflectionUtils;
 
 /**
  * Pairs the application's own writes with its calls of {@code publishEvent}. Within a transaction, equal events are a
- * pair. Beyond it only the same object counts, because an equal one may be a new event. What a listener of the
- * event writes under the event's name and key counts too. Thread-safe.
+ * pair. Beyond it only the same object counts, because an equal one may be a new event. A listener's write that only
+ * resembles its event is refused, because a guess would either lose a row or double one. Thread-safe.
  */
 public final class Forwarding implements OutboxHook.Observer {
-    private static final System.Logger LOG = System.getLogger(Forwarding.class.getName());
-
     /** A constant may be published without end, and is never collected. */
     private static final int MAX_PUBLICATIONS_OF_AN_OBJECT = 64;
 
@@ -31,7 +32,63 @@ public final class Forwarding implements OutboxHook.Observer {
     private static final WeakIdentityMap<List<Publication>> PUBLISHED = new WeakIdentityMap<>();
 
     private static final WeakIdentityMap<Boolean> WITH_ROW = new WeakIdentityMap<>();
-    private static final Set<String> WARNED = ConcurrentHashMap.newKeySet();
+
+    /** The objects that the application has written itself. True until a {@code publishEvent} or a rollback follows. */
+    private static final WeakIdentityMap<AtomicBoolean> WRITTEN = new WeakIdentityMap<>();
+
+    private static final ClassValue<Optional<String>> NAMES = new ClassValue<>() {
+        @Override
+        protected Optional<String> computeValue(Class<?> type) {
+            return Optional.ofNullable(AnnotationUtils.findAnnotation(type, TailraceEvent.class))
+                    .map(TailraceEvent::value)
+                    .or(() -> Optional.ofNullable(AnnotationUtils.findAnnotation(type, TailraceCommand.class))
+                            .map(TailraceCommand::value));
+        }
+    };
+
+    /** Returns the name of the event or command that a class or one of its supertypes declares. */
+    public static @Nullable String nameOf(Class<?> type) {
+        return NAMES.get(type).orElse(null);
+    }
+
+    /** Returns the sentences that end a message about an event of which Tailrace cannot tell whether it is forwarded. */
+    public static String remedyForGuess(String name) {
+        return " If publishEvent is to write no row for it, add " + name + " to tailrace.forwarded-events."
+                + " If every publishEvent is to have its row, set tailrace.application-events=true.";
+    }
+
+    /**
+     * Keeps the current transaction from committing, and returns the cause for the caller to throw. A multicaster's error
+     * handler may swallow that exception.
+     */
+    public static RuntimeException failCommit(RuntimeException cause) {
+        PendingEvents.failCommit(cause);
+        return cause;
+    }
+
+    static RuntimeException refuseGuess(String name) {
+        return failCommit(new IllegalStateException("The application writes " + name
+                + " beside publishEvent with a similar payload, and Tailrace cannot tell whether it is the same event."
+                + remedyForGuess(name)));
+    }
+
+    static RuntimeException refuseLateWrite(String name, String harm) {
+        return failCommit(new IllegalStateException(
+                "The application forwards %s after publishEvent has written its row, so %s. Add %s to tailrace.forwarded-events."
+                        .formatted(name, harm, name)));
+    }
+
+    /** Returns true once for each object that the application has written itself, unless that was rolled back. */
+    public static boolean takeWrite(Object typed) {
+        return WRITTEN.get(typed).map(unpaired -> unpaired.getAndSet(false)).orElse(false);
+    }
+
+    /** Returns what takes the write back. */
+    static Runnable written(Object typed) {
+        AtomicBoolean unpaired = new AtomicBoolean(!mayBeConstant(typed));
+        WRITTEN.merge(typed, unpaired, (earlier, later) -> later);
+        return () -> unpaired.set(false);
+    }
 
     /** Lets an event that is built by hand around this very text count as the object. */
     public static void converted(Object payload, String json) {
@@ -64,6 +121,9 @@ public final class Forwarding implements OutboxHook.Observer {
 
     @Override
     public void hasRow(Object typed) {
+        if (nameOf(typed.getClass()) == null) {
+            return;
+        }
         if (mayBeConstant(typed)) {
             PendingEvents.current().ifPresent(events -> events.constantsWithRow.add(typed));
         } else {
@@ -79,59 +139,45 @@ public final class Forwarding implements OutboxHook.Observer {
     @Override
     public Optional<UUID> beforeWrite(OutboxHook.View event, @Nullable String tenant) {
         Optional<PendingEvents> transaction = PendingEvents.current();
-        List<Publication> delivered = Deliveries.current();
         Optional<Publication> paired = transaction
                 .flatMap(events -> events.forwardEqual(event, tenant))
                 .or(() -> forwardSame(event, tenant))
-                .or(() -> forwardDelivered(event, tenant, delivered))
+                .or(() -> forwardDelivered(event, tenant))
                 .or(() -> AsyncListeners.forward(event, tenant));
-        paired.filter(found -> delivered.contains(found) && found.writtenRow().isEmpty())
-                .ifPresent(found -> found.doubts.gotRow(true));
         transaction.ifPresent(
                 events -> paired.ifPresentOrElse(events::beforeForward, () -> events.beforeOtherWrite(event, tenant)));
         Optional<UUID> row = paired.flatMap(Publication::writtenRow);
         if (row.isPresent()
-                && (event.customized() || !paired.orElseThrow().key.equals(Optional.ofNullable(event.key())))
-                && WARNED.add(event.name())) {
-            LOG.log(
-                    System.Logger.Level.WARNING,
-                    "The application forwards {0} with its own headers, key or id, which are lost because publishEvent has"
-                            + " already written the row. Forward it from an @EventListener, or add its name to tailrace.forwarded-events.",
-                    event.name());
+                && (event.customized()
+                        || (event.key() != null && !paired.orElseThrow().key.equals(Optional.of(event.key()))))) {
+            // Otherwise the application's next attempt would write a second row.
+            paired.orElseThrow().undoForward();
+            throw refuseLateWrite(event.name(), "its own headers, key or id would be lost");
         }
         return row;
     }
 
-    /** Pairs a listener's write with the event that the listener has received. Never drops a write with another payload. */
-    private static Optional<Publication> forwardDelivered(
-            OutboxHook.View event, @Nullable String tenant, List<Publication> delivered) {
+    /** Pairs a listener's write with the equal event that the listener has received. */
+    private static Optional<Publication> forwardDelivered(OutboxHook.View event, @Nullable String tenant) {
+        List<Publication> delivered = Deliveries.current().stream()
+                .filter(each -> each.name.equals(event.name()) && each.allowsType(event) && each.allowsTenant(tenant))
+                .toList();
         for (Publication publication : delivered) {
-            if (!publication.isOpen() || !publication.allowsType(event)) {
-                continue;
-            }
-            if (!publication.name.equals(event.name())) {
-                publication.doubts.listenerWrote(event.name());
-                continue;
-            }
-            boolean isEqual = publication.payload.equals(Publication.digestOf(event.json()));
-            if ((isEqual || mayReplace(event, publication))
-                    && publication.allowsTenant(tenant)
-                    && publication.forward()) {
-                if (!isEqual) {
-                    publication.doubts.replacedByOtherContent();
-                }
+            if (publication.payload.equals(Publication.digestOf(event.json())) && publication.forward()) {
                 return Optional.of(publication);
             }
-            publication.doubts.mayHaveTwoRows();
+        }
+        if (delivered.stream().anyMatch(publication -> resembles(event, publication))) {
+            throw refuseGuess(event.name());
         }
         return Optional.empty();
     }
 
     /** A new object of the event's class that contradicts the event may well be the next event of its key. */
-    private static boolean mayReplace(OutboxHook.View event, Publication publication) {
+    private static boolean resembles(OutboxHook.View event, Publication publication) {
         return publication.allowsKey(event.key())
                 && publication.needsRow()
-                && !publication.doubts.isStated()
+                && !publication.isStated
                 && (event.source() == null
                         || PendingEvents.existing()
                                 .filter(events -> events.agrees(publication, event))

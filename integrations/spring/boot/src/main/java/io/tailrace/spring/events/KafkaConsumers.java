@@ -32,8 +32,7 @@ public final class KafkaConsumers {
     public KafkaConsumers(ConfigurableListableBeanFactory beans) {
         listeners = Stream.of(beans.getBeanNamesForType(Object.class, true, false))
                 .flatMap(name -> classOf(beans, name))
-                .filter(type -> !type.getName().startsWith("org.springframework.")
-                        && !type.getName().startsWith("java."))
+                .filter(type -> !type.getName().startsWith("java."))
                 .distinct()
                 .flatMap(type -> listenersOf(type).stream())
                 .toList();

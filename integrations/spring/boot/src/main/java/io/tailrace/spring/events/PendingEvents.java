@@ -58,6 +58,9 @@ public final class PendingEvents implements TransactionSynchronization {
     private final Map<EventTarget, SqlWrites> sqlWrites = new HashMap<>();
     private boolean hasWrittenEarly;
 
+    /** Why an event of this transaction lacks its row. */
+    private @Nullable RuntimeException failure;
+
     /** What a rollback must take back, the newest first. A savepoint is a size of this log. */
     private final Deque<Runnable> undoLog = new ArrayDeque<>();
 
@@ -66,25 +69,52 @@ public final class PendingEvents implements TransactionSynchronization {
     private PendingEvents() {}
 
     /** Takes a typed event in the current transaction, which must exist. */
-    public static void add(Event event, EventTarget target, Doubts doubts, boolean hasListeners) {
-        current().orElseThrow().take(event, target, doubts, hasListeners);
+    public static void add(Event event, EventTarget target, boolean isStated, boolean hasListeners) {
+        current().orElseThrow().take(event, target, isStated, hasListeners);
     }
 
-    /** Writes the rows that the current transaction still owes. */
+    /** A mark for rollback would not do, because Spring ignores one from the phase BEFORE_COMMIT until it has committed. */
+    static void failCommit(RuntimeException cause) {
+        current().filter(events -> events.failure == null).ifPresent(events -> {
+            events.failure = cause;
+            events.undoLog.push(() -> events.failure = null);
+        });
+    }
+
+    /** Writes the rows that the current transaction still owes, or throws if it must not commit. */
     public static void write() {
         existing().ifPresent(events -> {
+            boolean mayBeDoubled = events.hasWrittenEarly;
+            events.requireNoFailure();
             events.write(events::unwritten);
-            if (events.hasWrittenEarly) {
-                // Too late to pair, but a row that SQL has doubled since then is reported.
-                events.hasWrittenEarly = false;
+            events.hasWrittenEarly = false;
+            if (mayBeDoubled) {
+                // Too late to pair, but a row that SQL has doubled since then fails the commit.
                 events.sqlWrites.values().forEach(SqlWrites::pair);
             }
+            // The callbacks of the entities' flush may have published too.
+            events.requireNoFailure();
         });
+    }
+
+    private void requireNoFailure() {
+        if (failure != null) {
+            throw new IllegalStateException(
+                    "The transaction cannot commit, because one of its application events has failed: "
+                            + failure.getMessage(),
+                    failure);
+        }
+    }
+
+    /** Whether {@link #failCommit} was called for the current transaction. */
+    public static boolean hasFailed() {
+        return existing().filter(events -> events.failure != null).isPresent();
     }
 
     /** Whether {@link #write} has anything to do. */
     public static boolean hasUnwritten() {
-        return existing().filter(events -> !events.unwritten().isEmpty()).isPresent();
+        return hasFailed()
+                || existing().filter(events -> !events.unwritten().isEmpty()).isPresent();
     }
 
     /**
@@ -102,6 +132,7 @@ public final class PendingEvents implements TransactionSynchronization {
     public static void forget() {
         existing().ifPresent(events -> {
             events.unwritten().forEach(entry -> entry.publication().rollBack());
+            events.failure = null;
             events.forgetPairs();
         });
     }
@@ -132,11 +163,11 @@ public final class PendingEvents implements TransactionSynchronization {
         });
     }
 
-    private void take(Event event, EventTarget target, Doubts doubts, boolean hasListeners) {
+    private void take(Event event, EventTarget target, boolean isStated, boolean hasListeners) {
         OutboxHook.View view = OutboxHook.View.of(event);
         UUID digest = digest(view);
         Origin origin = OutboxHook.currentOrigin(target.outbox());
-        Publication publication = new Publication(view, origin.tenantId(), doubts);
+        Publication publication = new Publication(view, origin.tenantId(), isStated);
         if (takeEarlierWrite(digest, publication)) {
             return;
         }
@@ -147,7 +178,6 @@ public final class PendingEvents implements TransactionSynchronization {
         undoLog.push(publication::rollBack);
         Forwarding.published(Objects.requireNonNull(view.source()), publication);
         if (hasListeners) {
-            doubts.hasListeners();
             Deliveries.begin(publication);
             AsyncListeners.published(publication);
             sqlWrites
@@ -171,7 +201,7 @@ public final class PendingEvents implements TransactionSynchronization {
         return entry != null
                 && json != null
                 && Optional.ofNullable(sqlWrites.get(entry.target()))
-                        .filter(writes -> writes.indexOfAgreeing(List.of(entry.json()), json) == 0)
+                        .filter(writes -> writes.agrees(List.of(entry.json()), json))
                         .isPresent();
     }
 
@@ -221,9 +251,9 @@ public final class PendingEvents implements TransactionSynchronization {
         Set<Entry> earlier = event.key() == null ? null : unwrittenByKey.get(Optional.of(event.key()));
         if (earlier != null) {
             write(() -> List.copyOf(earlier));
-            hasWrittenEarly = true;
         }
         if (rememberedWrites < MAX_REMEMBERED_WRITES) {
+            Optional.ofNullable(event.source()).map(Forwarding::written).ifPresent(undoLog::push);
             UUID digest = digest(event);
             rememberWrite(digest, Optional.ofNullable(tenant));
             undoLog.push(() -> forgetWrite(digest, Optional.ofNullable(tenant)));
@@ -267,7 +297,7 @@ public final class PendingEvents implements TransactionSynchronization {
             dequeue(entry);
             if (entry.publication().beginWrite()) {
                 undoLog.push(entry.publication()::undoWrite);
-                entry.publication().doubts.gotRow(false);
+                hasWrittenEarly = true;
                 batch.add(entry);
             }
         }

@@ -17,7 +17,10 @@ final class Publication {
     final String name;
     final Optional<String> key;
     final UUID payload;
-    final Doubts doubts;
+
+    /** Whether {@code tailrace.application-events} is true, so that a write that only resembles the event is another event. */
+    final boolean isStated;
+
     private final Class<?> type;
     private final int version;
     private final @Nullable String tenant;
@@ -34,14 +37,14 @@ final class Publication {
         ROLLED_BACK
     }
 
-    Publication(OutboxHook.View event, @Nullable String tenant, Doubts doubts) {
+    Publication(OutboxHook.View event, @Nullable String tenant, boolean isStated) {
         name = event.name();
         key = Optional.ofNullable(event.key());
         payload = digestOf(event.json());
         type = Objects.requireNonNull(event.source()).getClass();
         version = event.version();
         this.tenant = tenant;
-        this.doubts = doubts;
+        this.isStated = isStated;
     }
 
     /** Ignores the white space between the tokens of the JSON. */

@@ -45,7 +45,7 @@ public final class RegisteredListeners {
     private Answer search(ResolvableType type, String name, List<ApplicationListener<?>> all) {
         boolean isListened = false;
         for (ApplicationListener<?> listener : all) {
-            if (isOfApplication(listener) && new GenericApplicationListenerAdapter(listener).supportsEventType(type)) {
+            if (new GenericApplicationListenerAdapter(listener).supportsEventType(type) && isOfApplication(listener)) {
                 isListened = true;
                 if (listener instanceof ApplicationListenerMethodAdapter method) {
                     AsyncListeners.register(name, method.getListenerId());
@@ -64,8 +64,9 @@ public final class RegisteredListeners {
         return listener instanceof ApplicationListenerMethodAdapter
                 || listener instanceof TransactionalApplicationListener
                 || type.getName().startsWith(ApplicationListener.class.getName())
+                || !new GenericApplicationListenerAdapter(listener).supportsEventType(ApplicationEvent.class)
                 || !(type == ownListener
-                        || type.getName().startsWith("org.springframework.")
+                        || SpringClasses.contain(type.getName(), context)
                         || type.getName().startsWith("io.tailrace.modulith."));
     }
 }

@@ -76,23 +76,20 @@ final class SqlWrites {
         }
     }
 
-    /** Marks the publications that SQL has written since the last call as forwarded. */
+    /** Marks the publications that SQL has written since the last call as forwarded. Throws for a write that it can neither pair nor tell apart. */
     void pair() {
         unreadCharacters = 0;
         List<Note> notes = query(connection -> NotedEvents.take(connection, names));
         for (Note note : notes) {
-            Optional<Candidate> match = equalTo(note).or(() -> agreeingWith(note));
-            if (match.isEmpty() || note.hasOverflowed()) {
-                ofName(note)
-                        .findFirst()
-                        .ifPresent(other -> other.publication().doubts.mayHaveTwoRows());
-            }
-            match.filter(found -> found.publication().forward()).ifPresent(found -> {
-                found.publication().doubts.gotRow(true);
-                candidates.remove(found.number());
-                onRollback.accept(found.publication()::undoForward);
-                onRollback.accept(() -> candidates.put(found.number(), found));
-            });
+            equalTo(note).ifPresentOrElse(this::forward, () -> requireOtherEvent(note));
+        }
+    }
+
+    private void forward(Candidate found) {
+        if (found.publication().forward()) {
+            candidates.remove(found.number());
+            onRollback.accept(found.publication()::undoForward);
+            onRollback.accept(() -> candidates.put(found.number(), found));
         }
     }
 
@@ -107,25 +104,29 @@ final class SqlWrites {
                 .findFirst();
     }
 
-    /** Nothing tells whether a listener has run the SQL. So a row may add fields or omit some, but not contradict one. */
-    private Optional<Candidate> agreeingWith(Note note) {
-        List<Candidate> ofKey = unwritten(note)
-                .filter(open -> open.publication().allowsKey(note.key())
-                        && !open.publication().doubts.isStated())
-                .limit(MAX_COMPARED)
-                .toList();
-        if (ofKey.isEmpty()) {
-            return Optional.empty();
+    /** Nothing tells whether a listener has run the SQL. So a row that only adds fields or omits some may be the event's. */
+    private void requireOtherEvent(Note note) {
+        var digest = Publication.digestOf(note.json());
+        if (ofName(note)
+                .map(Candidate::publication)
+                .anyMatch(late -> late.payload.equals(digest)
+                        && late.allowsKey(note.key())
+                        && late.isOpen()
+                        && !late.needsRow())) {
+            throw Forwarding.refuseLateWrite(note.name(), "its SQL would double the event");
         }
-        List<String> payloads = ofKey.stream().map(Candidate::json).toList();
-        int index = indexOfAgreeing(payloads, note.json());
-        Optional<Candidate> found = index < 0 ? Optional.empty() : Optional.of(ofKey.get(index));
-        found.ifPresent(open -> open.publication().doubts.replacedByOtherContent());
-        return found;
+        List<String> payloads = unwritten(note)
+                .filter(open -> open.publication().allowsKey(note.key()) && !open.publication().isStated)
+                .limit(MAX_COMPARED)
+                .map(Candidate::json)
+                .toList();
+        if (!payloads.isEmpty() && agrees(payloads, note.json())) {
+            throw Forwarding.refuseGuess(note.name());
+        }
     }
 
-    int indexOfAgreeing(List<String> payloads, String written) {
-        return query(connection -> NotedEvents.indexOfAgreeing(connection, payloads, written));
+    boolean agrees(List<String> payloads, String written) {
+        return query(connection -> NotedEvents.anyAgrees(connection, payloads, written));
     }
 
     private Stream<Candidate> unwritten(Note note) {

@@ -43,15 +43,18 @@ final class EventConverter extends MessagingMessageConverter implements RecordIn
 
     @Override
     protected Object extractAndConvertValue(ConsumerRecord<?, ?> record, @Nullable Type declared) {
+        Optional<RowName> name = EventHeaders.name(record).filter(this::isTaken);
+        if (record.value() == null && (name.isPresent() || !types.takesOthers())) {
+            throw new Skipped("it has no payload");
+        }
         if (tenants != null) {
             tenants.set(EventHeaders.text(record, HeaderName.CE_TENANTID).orElse(null));
         }
-        Optional<RowName> name = EventHeaders.name(record).filter(this::isTaken);
         if (name.isPresent()) {
             return read(record, typeOf(record, name.get()));
         }
         if (!types.takesOthers()) {
-            throw new Incomplete("it has no event name in the header ce_type");
+            throw new Unreadable("it has no event name in the header ce_type", null);
         }
         return record.value() instanceof byte[] payload ? payload : new byte[0];
     }
@@ -69,7 +72,7 @@ final class EventConverter extends MessagingMessageConverter implements RecordIn
 
     private Class<?> typeOf(ConsumerRecord<?, ?> record, RowName name) {
         int version = EventHeaders.version(record, name)
-                .orElseThrow(() -> new Incomplete("its header ce_eventversion is invalid"));
+                .orElseThrow(() -> new Unreadable("its header ce_eventversion is invalid", null));
         Class<?> type = types.versionsOf(name.unversioned()).get(version);
         if (type == null) {
             throw new Unreadable(
@@ -97,7 +100,7 @@ final class EventConverter extends MessagingMessageConverter implements RecordIn
                     e);
         }
         if (event == null) {
-            throw new Incomplete("it has no payload to read as " + type.getName());
+            throw new Skipped("the PayloadReader has returned null for " + type.getName());
         }
         OutboxHook.hasRow(event);
         return event;
@@ -112,11 +115,11 @@ final class EventConverter extends MessagingMessageConverter implements RecordIn
         }
     }
 
-    /** A record that no change to the listener's types could make readable. */
-    static final class Incomplete extends Unreadable {
+    /** A tombstone, or a record that the application's own reader declines. */
+    static final class Skipped extends Unreadable {
         private static final long serialVersionUID = 1;
 
-        Incomplete(String problem) {
+        Skipped(String problem) {
             super(problem, null);
         }
     }

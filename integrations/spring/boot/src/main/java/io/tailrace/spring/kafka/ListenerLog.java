@@ -5,6 +5,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
+import org.springframework.kafka.support.KafkaUtils;
 
 /** Reports the records that one listener did not handle. Thread-safe. */
 final class ListenerLog {
@@ -44,16 +45,23 @@ final class ListenerLog {
     void waiting(ConsumerRecord<?, ?> record, String problem) {
         LOG.log(
                 Level.ERROR,
-                "%s waits at %s, because %s. Deploy a listener that reads it, or move the group past that offset"
-                        .formatted(listener, place(record), problem));
+                "%s waits at %s, because %s. Deploy a listener that reads it. %s"
+                        .formatted(listener, place(record), problem, howToSkip(record)));
     }
 
     void failed(ConsumerRecord<?, ?> record, @Nullable Exception failure, int attempt) {
         LOG.log(
                 Level.WARNING,
-                "%s failed in attempt %d at %s and will try again. Later records wait"
-                        .formatted(listener, attempt, place(record)),
+                "%s failed in attempt %d at %s and will try again. Later records wait. %s"
+                        .formatted(listener, attempt, place(record), howToSkip(record)),
                 attempt == 1 ? failure : null);
+    }
+
+    /** Must be called on the consumer's thread, which knows the group. */
+    private static String howToSkip(ConsumerRecord<?, ?> record) {
+        return ("To skip the record instead, stop all consumers of the group, and run: kafka-consumer-groups.sh"
+                        + " --bootstrap-server SERVER --group %s --topic %s:%d --reset-offsets --to-offset %d --execute")
+                .formatted(KafkaUtils.getConsumerGroupId(), record.topic(), record.partition(), record.offset() + 1);
     }
 
     private static String place(ConsumerRecord<?, ?> record) {

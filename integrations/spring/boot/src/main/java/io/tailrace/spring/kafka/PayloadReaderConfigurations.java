@@ -1,6 +1,7 @@
 package io.tailrace.spring.kafka;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
+import java.util.Objects;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
@@ -12,6 +13,11 @@ import tools.jackson.databind.json.JsonMapper;
 final class PayloadReaderConfigurations {
     private PayloadReaderConfigurations() {}
 
+    /** Jackson returns null for the JSON {@code null}, which would skip the event. */
+    private static PayloadReader refusingNull(PayloadReader mapper) {
+        return (payload, type) -> Objects.requireNonNull(mapper.read(payload, type), "the payload is JSON null");
+    }
+
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnClass(JsonMapper.class)
     @ConditionalOnSingleCandidate(JsonMapper.class)
@@ -19,7 +25,7 @@ final class PayloadReaderConfigurations {
         @Bean
         @ConditionalOnMissingBean
         PayloadReader tailraceJackson3Reader(JsonMapper mapper) {
-            return mapper::readValue;
+            return refusingNull(mapper::readValue);
         }
     }
 
@@ -30,7 +36,7 @@ final class PayloadReaderConfigurations {
         @Bean
         @ConditionalOnMissingBean
         PayloadReader tailraceJackson2Reader(ObjectMapper mapper) {
-            return mapper::readValue;
+            return refusingNull(mapper::readValue);
         }
     }
 }

@@ -29,7 +29,7 @@ final class SpringKeys {
                     "application-events",
                     Kind.BOOLEAN,
                     null,
-                    "Whether Spring's `publishEvent` writes typed events to the outbox. By default it does unless the application has written that event itself."),
+                    "Whether Spring's `publishEvent` writes typed events to the outbox. By default it does, but throws where the application seems to write a similar event itself."),
             key(
                     "forwarded-events",
                     Kind.LIST,

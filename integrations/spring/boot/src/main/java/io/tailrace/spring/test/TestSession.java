@@ -194,7 +194,9 @@ final class TestSession implements OrmSession, TestTransactions {
     /** A test may list rows after an expected exception, which a second flush would throw again. */
     @Override
     public void flushBeforeListing() {
-        if (TransactionSynchronizationManager.isActualTransactionActive() && !status().isRollbackOnly()) {
+        if (TransactionSynchronizationManager.isActualTransactionActive()
+                && !status().isRollbackOnly()
+                && !PendingEvents.hasFailed()) {
             status().flush();
             PendingEvents.write();
         }
