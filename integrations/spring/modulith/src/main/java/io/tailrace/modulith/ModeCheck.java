@@ -20,11 +20,13 @@ import org.springframework.util.function.SingletonSupplier;
  */
 final class ModeCheck implements ApplicationListener<ApplicationEvent>, Ordered, SmartInitializingSingleton {
     private final boolean hasMode;
+    private final ListableBeanFactory beans;
     private final SingletonSupplier<Boolean> hasBroker;
     private final SingletonSupplier<EventExternalizationConfiguration> configuration;
 
     ModeCheck(boolean hasMode, ListableBeanFactory beans) {
         this.hasMode = hasMode;
+        this.beans = beans;
         // The listeners of Modulith's broker modules have no other public type in common.
         hasBroker = SingletonSupplier.of(() ->
                 BeanFactoryUtils.beanNamesForTypeIncludingAncestors(beans, ConditionalEventListener.class, true, false)
@@ -49,9 +51,7 @@ final class ModeCheck implements ApplicationListener<ApplicationEvent>, Ordered,
         Object event = published instanceof PayloadApplicationEvent<?> wrapper ? wrapper.getPayload() : published;
         Class<?> type = event.getClass();
         // A broad selection also matches Spring's lifecycle events. The starter writes the row of a typed event.
-        if (hasMode
-                || type.getName().startsWith("org.springframework.")
-                || type.isAnnotationPresent(TailraceEvent.class)) {
+        if (hasMode || OutboxListener.isSprings(type, beans) || type.isAnnotationPresent(TailraceEvent.class)) {
             return;
         }
         if (!hasBroker.obtain() && configuration.obtain().supports(event)) {

@@ -47,7 +47,7 @@ final class OutboxListener implements ApplicationListener<ApplicationEvent>, Ord
     public void onApplicationEvent(ApplicationEvent published) {
         if (published instanceof PayloadApplicationEvent<?> wrapper) {
             publishIfSelected(wrapper.getPayload());
-        } else if (!isSprings(published.getClass())) {
+        } else if (!isSprings(published.getClass(), beans)) {
             // A broad selection also matches Spring's lifecycle events, which have no transaction.
             publishIfSelected(published);
         }
@@ -65,7 +65,7 @@ final class OutboxListener implements ApplicationListener<ApplicationEvent>, Ord
         return HIGHEST_PRECEDENCE;
     }
 
-    private boolean isSprings(Class<?> type) {
+    static boolean isSprings(Class<?> type, BeanFactory beans) {
         return SpringClasses.contain(type.getName(), beans)
                 && !AnnotatedElementUtils.hasAnnotation(type, Externalized.class);
     }

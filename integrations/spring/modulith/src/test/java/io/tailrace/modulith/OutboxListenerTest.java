@@ -199,6 +199,15 @@ class OutboxListenerTest {
     }
 
     @Test
+    void missingModeAlsoRefusesAnEventOfAPackageThatBeginsLikeSprings() {
+        var all = EventExternalizationConfiguration.externalizing().select(event -> true);
+        withoutMode
+                .withBean(EventExternalizationConfiguration.class, all::build)
+                .run(context -> assertThatThrownBy(() -> context.publishEvent(new VisitBooked("v-1")))
+                        .hasMessageContaining("nothing would send it"));
+    }
+
+    @Test
     void refusesMisspelledMode() {
         withoutMode
                 .withPropertyValues(ExternalizationMode.PROPERTY + "=outbx")
