@@ -4,9 +4,11 @@ import io.micronaut.context.annotation.Bean;
 import io.micronaut.context.annotation.Context;
 import io.micronaut.context.annotation.Factory;
 import io.micronaut.context.annotation.Value;
+import io.tailrace.client.TailraceClient;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.jdbc.JoiningDataSource;
 import io.tailrace.runtime.Tailrace;
+import jakarta.inject.Singleton;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import javax.sql.DataSource;
@@ -22,5 +24,10 @@ class TailraceSetup {
                 .transactions(dataSource.unwrap(JoiningDataSource.class))
                 .build();
         return Tailrace.builder(file).handlers(handlers).start();
+    }
+
+    @Singleton
+    TailraceClient client(Tailrace tailrace) {
+        return tailrace.client();
     }
 }
