@@ -25,6 +25,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.TopicDescription;
+import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.utils.Time;
 import org.apache.kafka.streams.CloseOptions;
 import org.apache.kafka.streams.KafkaClientSupplier;
@@ -43,13 +44,13 @@ public final class RunningTopology implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(RunningTopology.class);
 
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(8);
-    private static final Duration JOURNAL_CHECK_INTERVAL = Duration.ofSeconds(10);
+    private static final Duration CHECK_INTERVAL = Duration.ofSeconds(10);
 
     private final TailraceConfig config;
     private final KafkaStreams streams;
     private final StreamThreadFailureHandler failureHandler;
     private final RouterStateDirectory stateDirectory;
-    private final BackgroundLoop journalCheck;
+    private final BackgroundLoop checks;
     private final Runnable saveOffsets;
     private final BiConsumer<State, String> healthListener;
     private volatile boolean isStopping;
@@ -61,7 +62,7 @@ public final class RunningTopology implements AutoCloseable {
      * @param destinations tracks rejected records and pauses consumption during outages
      * @param offsetInitializer initializes topics that are added while the group has members
      * @param startupCheck repeats the startup checks; throws {@link io.tailrace.contract.StartRefused} if they fail
-     * @param healthListener receives health changes, on the stream threads
+     * @param healthListener receives health changes, on the stream threads and a background thread
      * @throws io.tailrace.contract.StartRefused if the state directory is unusable
      */
     public RunningTopology(
@@ -120,11 +121,28 @@ public final class RunningTopology implements AutoCloseable {
             throw e;
         }
         stateDirectory.restoreModifiedTimes();
-        this.journalCheck = BackgroundTasks.start(
-                "offset journal",
-                JOURNAL_CHECK_INTERVAL,
-                JOURNAL_CHECK_INTERVAL,
-                () -> offsetInitializer.journal().ensure(admin));
+        this.checks = BackgroundTasks.start("offset journal", CHECK_INTERVAL, CHECK_INTERVAL, () -> {
+            addMissingThreads();
+            offsetInitializer.journal().ensure(admin);
+        });
+    }
+
+    /**
+     * A failed thread creates the clients of its replacement, which throws while DNS or the login server is down. Kafka
+     * Streams then goes on without the thread, and keeps its state even if no thread is left. The failed thread must not
+     * wait instead, because it holds its transaction and its partitions until it ends.
+     */
+    private void addMissingThreads() {
+        try {
+            int missing = config.router().threads()
+                    - streams.metadataForLocalThreads().size();
+            for (int i = 0; i < missing && streams.state().isRunningOrRebalancing(); i++) {
+                streams.addStreamThread();
+            }
+        } catch (KafkaException e) {
+            LOG.debug("Failed to replace a stream thread; will retry", e);
+            healthListener.accept(State.WAITING, String.valueOf(e.getMessage()));
+        }
     }
 
     /**
@@ -134,7 +152,7 @@ public final class RunningTopology implements AutoCloseable {
     @Override
     public void close() {
         failureHandler.close();
-        journalCheck.close();
+        checks.close();
         isStopping = true;
         if (closeStreams(CloseOptions.timeout(STOP_TIMEOUT)
                 .withGroupMembershipOperation(CloseOptions.GroupMembershipOperation.LEAVE_GROUP))) {

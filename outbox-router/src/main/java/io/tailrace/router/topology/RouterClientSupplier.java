@@ -53,7 +53,7 @@ import org.jspecify.annotations.Nullable;
  * @param isStopping true once the router is asked to stop
  * @param rejections receives the producers' send failures
  * @param destinations chooses the partitions of routed events
- * @param failureHandler creates the clients, and delays a replacement thread before it joins the group
+ * @param failureHandler delays a replacement thread before it joins the group
  * @param offsetInitializer initializes topics that are added while the group has members
  * @param throttling learns how Kafka delays the clients
  */
@@ -89,7 +89,7 @@ public record RouterClientSupplier(
             // The size of a compressed batch is only estimated, so it could still take several records.
             effective.put(ProducerConfig.COMPRESSION_TYPE_CONFIG, "none");
         }
-        return failureHandler.createClient(effective, each -> newProducer(each, tracker));
+        return KafkaClients.create(effective, each -> newProducer(each, tracker));
     }
 
     private Producer<byte[], byte[]> newProducer(
@@ -124,7 +124,7 @@ public record RouterClientSupplier(
                 ? Optional.empty()
                 : Optional.of(config.router().commitInterval());
         CommitPacer commits = new CommitPacer(fixedInterval, maxPollRecords, System::nanoTime);
-        GatedConsumer consumer = failureHandler.createClient(
+        GatedConsumer consumer = KafkaClients.create(
                 effective,
                 each -> new GatedConsumer(
                         each,
@@ -140,7 +140,7 @@ public record RouterClientSupplier(
 
     @Override
     public Consumer<byte[], byte[]> getRestoreConsumer(Map<String, Object> settings) {
-        return failureHandler.createClient(settings, StreamsConsumer::new);
+        return KafkaClients.create(settings, StreamsConsumer::new);
     }
 
     @Override

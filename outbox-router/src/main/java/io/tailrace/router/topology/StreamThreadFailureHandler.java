@@ -1,7 +1,6 @@
 package io.tailrace.router.topology;
 
 import io.tailrace.broker.client.FailureKinds;
-import io.tailrace.broker.client.KafkaClients;
 import io.tailrace.broker.client.KafkaErrors;
 import io.tailrace.contract.Health.State;
 import io.tailrace.contract.StartRefused;
@@ -9,12 +8,10 @@ import io.tailrace.contract.StopSignal;
 import io.tailrace.contract.failure.FailureKind;
 import java.time.Duration;
 import java.util.ArrayDeque;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.function.LongSupplier;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.errors.FencedInstanceIdException;
@@ -50,7 +47,6 @@ public final class StreamThreadFailureHandler implements StreamsUncaughtExceptio
     private final BiConsumer<State, String> healthListener;
     private final LongSupplier clockMillis;
     private final StopSignal closing = new StopSignal();
-    private final ThreadLocal<Boolean> hasThreadFailed = ThreadLocal.withInitial(() -> false);
 
     /** This field and those below are guarded by {@code this}. */
     private final Queue<String> failedThreads = new ArrayDeque<>();
@@ -97,7 +93,6 @@ public final class StreamThreadFailureHandler implements StreamsUncaughtExceptio
             healthListener.accept(State.FAILED, fatalReason.get());
             return StreamThreadExceptionResponse.SHUTDOWN_CLIENT;
         }
-        hasThreadFailed.set(true);
         recordFailure(Thread.currentThread().getName(), error);
         healthListener.accept(State.WAITING, describe(error));
         return StreamThreadExceptionResponse.REPLACE_THREAD;
@@ -115,26 +110,6 @@ public final class StreamThreadFailureHandler implements StreamsUncaughtExceptio
             LOG.warn("Router thread failed again, {} times in a row: {}", failureCount, describe(error));
         }
         recovered = false;
-    }
-
-    /**
-     * Creates a client of a stream thread. A failed thread creates those of its replacement, and Kafka Streams would go on
-     * without the thread if that threw. So a failed thread tries until DNS and the login server answer, or the router stops.
-     */
-    <T> T createClient(Map<String, Object> settings, Function<Map<String, Object>, T> constructor) {
-        for (int retries = 0; ; retries++) {
-            try {
-                return KafkaClients.create(settings, constructor);
-            } catch (KafkaException e) {
-                if (!hasThreadFailed.get()) {
-                    throw e;
-                }
-                healthListener.accept(State.WAITING, String.valueOf(e.getMessage()));
-                if (!closing.sleep(Duration.ofMillis(Math.min(MAX_OUTAGE_BACKOFF_MILLIS, backoffMillis(retries))))) {
-                    throw e;
-                }
-            }
-        }
     }
 
     /**

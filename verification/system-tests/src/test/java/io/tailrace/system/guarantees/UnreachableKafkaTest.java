@@ -89,30 +89,49 @@ public class UnreachableKafkaTest {
         try (TestPipeline pipeline = byName();
                 TopicCollector routed = TopicCollector.of(stack, pipeline.destination("shop"));
                 Admin admin = stack.admin()) {
+            // A thread that lingered would keep its partitions for this long.
+            pipeline.configure(settings -> settings.kafkaProperty("max.poll.interval.ms", "600000"));
             ChildPart parts = start(pipeline);
             parts.awaitReady();
             routed.awaitRows(List.of(app.insertEvent("shop.placed", "key", 1)));
-
-            resolve("");
-            // The router needs a new producer then.
             String router = pipeline.config().namespace().routerApplicationId();
-            admin.fenceProducers(admin.listTransactions().all().get().stream()
-                            .map(TransactionListing::transactionalId)
-                            .filter(id -> id.startsWith(router))
-                            .toList())
-                    .all()
-                    .get();
-            UUID event = app.insertEvent("shop.placed", "key", 2);
-            parts.awaitLine(1, "Router thread failed");
+
+            UUID event = failRouterWithoutName(parts, admin, router, 2);
             await().atMost(TIMEOUT)
-                    .untilAsserted(() -> assertThat(parts.readiness())
-                            .anyMatch(line -> line.startsWith("router waiting") && line.contains(UNRESOLVED)));
+                    .until(() -> admin.describeConsumerGroups(List.of(router))
+                            .all()
+                            .get()
+                            .get(router)
+                            .members()
+                            .isEmpty());
             resolve(BROKER);
 
             routed.awaitRows(List.of(event));
             parts.awaitReady();
             assertThat(routed.count()).isEqualTo(2);
+
+            failRouterWithoutName(parts, admin, router, 3);
+            parts.stop();
+            assertThat(parts.console()).doesNotContain("abandoned", "did not stop");
         }
+    }
+
+    /** Returns the event at which the router's thread has failed. */
+    private UUID failRouterWithoutName(ChildPart parts, Admin admin, String router, int number) throws Exception {
+        resolve("");
+        // The router needs a new producer then.
+        admin.fenceProducers(admin.listTransactions().all().get().stream()
+                        .map(TransactionListing::transactionalId)
+                        .filter(id -> id.startsWith(router))
+                        .toList())
+                .all()
+                .get();
+        UUID event = app.insertEvent("shop.placed", "key", number);
+        parts.awaitLine(number - 1, "Router thread failed");
+        await().atMost(TIMEOUT)
+                .untilAsserted(() -> assertThat(parts.readiness())
+                        .anyMatch(line -> line.startsWith("router waiting") && line.contains(UNRESOLVED)));
+        return event;
     }
 
     @Test
