@@ -2,6 +2,7 @@ package io.tailrace.executor;
 
 import io.tailrace.broker.client.KafkaClients;
 import io.tailrace.contract.BackgroundLoop;
+import io.tailrace.contract.Deadline;
 import io.tailrace.contract.SafeText;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.RowName;
@@ -38,6 +39,11 @@ final class UnhandledCommands implements AutoCloseable {
     /** Also the time that executors which start together get to join the group and to announce their handlers. */
     private static final Duration INTERVAL = Duration.ofSeconds(5);
 
+    /** Handlers that outlast a deployment are likely to be another service's, and may never leave. */
+    private static final Duration DEPLOYMENT_TIME = Duration.ofMinutes(10);
+
+    private static final Duration LATER_INTERVAL = Duration.ofMinutes(1);
+
     private static final int MAX_LINES = 50;
 
     private final TailraceConfig config;
@@ -45,10 +51,14 @@ final class UnhandledCommands implements AutoCloseable {
     private final PeerDiscovery peers;
     private final DataSource pool;
     private final AnnouncedHandlers announced;
-    private final BackgroundLoop loop = BackgroundLoop.every(
+    private final Deadline deployment = Deadline.after(DEPLOYMENT_TIME);
+    private final BackgroundLoop loop = BackgroundLoop.paced(
             "tailrace-unhandled-commands",
             INTERVAL,
-            this::step,
+            () -> {
+                step();
+                return deployment.isExpired() ? LATER_INTERVAL : INTERVAL;
+            },
             e -> LOG.debug("Failed to look for scheduled commands without a handler; will retry", e));
 
     // Used only by the loop's thread.
@@ -87,7 +97,11 @@ final class UnhandledCommands implements AutoCloseable {
         if (remaining != null && others.containsAll(remaining)) {
             return;
         }
-        Predicate<String> isHandledElsewhere = announced.handledBy(others);
+        Predicate<String> isHandledElsewhere = announced.handledBy(others).orElse(null);
+        if (isHandledElsewhere == null) {
+            LOG.debug("Scheduled commands are not checked until all running executors have announced their handlers");
+            return;
+        }
         try (Connection connection = pool.getConnection()) {
             warn(scheduledNames(connection).stream()
                     .filter(each -> handlers.find(each.name()).isEmpty() && !isHandledElsewhere.test(each.name()))

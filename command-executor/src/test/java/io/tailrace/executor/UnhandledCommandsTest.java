@@ -1,11 +1,15 @@
 package io.tailrace.executor;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.tailrace.broker.topic.OperationsTopic;
+import io.tailrace.contract.name.OperationsKey;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.executor.claim.ScheduledName;
 import io.tailrace.executor.handler.CommandContext;
@@ -14,14 +18,21 @@ import io.tailrace.executor.handler.ExternalHandler;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.handler.Result;
 import io.tailrace.executor.handler.Versions;
+import io.tailrace.postgres.Sql;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.FutureTask;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.Producer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -32,12 +43,15 @@ import org.slf4j.LoggerFactory;
 class UnhandledCommandsTest {
 
     private final List<String> warnings = new CopyOnWriteArrayList<>();
+    private volatile boolean hasPutOff;
     private final Logger logger = (Logger) LoggerFactory.getLogger("io.tailrace.executor.UnhandledCommands");
     private final AppenderBase<ILoggingEvent> log = new AppenderBase<>() {
         @Override
         protected void append(ILoggingEvent event) {
             if (event.getFormattedMessage().contains("name=")) {
                 warnings.add(event.getFormattedMessage());
+            } else if (event.getFormattedMessage().contains("announced")) {
+                hasPutOff = true;
             }
         }
     };
@@ -52,12 +66,14 @@ class UnhandledCommandsTest {
     @BeforeEach
     void listen() {
         log.start();
+        logger.setLevel(Level.DEBUG);
         logger.addAppender(log);
     }
 
     @AfterEach
     void stopListening() {
         logger.detachAppender(log);
+        logger.setLevel(null);
     }
 
     @Test
@@ -111,6 +127,68 @@ class UnhandledCommandsTest {
             assertThat(warnings)
                     .anyMatch(line -> line.contains("name=old"))
                     .noneMatch(line -> line.contains("name=crm") || line.contains("name=bill.v2"));
+        }
+    }
+
+    @Test
+    @Tag("long")
+    void theCheckWaitsForAnExecutorThatHasNotAnnouncedItsNames(Stack stack) throws Exception {
+        try (ExecutorFixture shop = ExecutorFixture.open(stack)) {
+            OperationsTopic operations = new OperationsTopic(shop.config);
+            String prefix = OperationsKey.PATTERNS.prefix();
+            CommandExecutor other = start(shop, withWebhook("crm.*"));
+            shop.awaitUntil(
+                    () -> other.health().isReady() && !operations.read(prefix).isEmpty());
+            Map<String, String> announced = operations.read(prefix);
+            try (Producer<byte[], byte[]> producer = new KafkaProducer<>(
+                    Map.of("bootstrap.servers", stack.bootstrapServers()),
+                    new ByteArraySerializer(),
+                    new ByteArraySerializer())) {
+                for (String key : announced.keySet()) {
+                    producer.send(new ProducerRecord<>(operations.name(), 0, (prefix + key).getBytes(UTF_8), null))
+                            .get();
+                }
+            }
+            schedule(stack, "crm.call", 1, "2090-01-01");
+
+            start(shop, Handlers.builder().add(new Handler(Set.of("new"), Optional.empty())));
+
+            shop.awaitUntil(() -> hasPutOff || !warnings.isEmpty());
+            assertThat(warnings).isEmpty();
+
+            schedule(stack, "renamed", 1, "2091-01-01");
+            operations.write(prefix, announced);
+
+            shop.awaitUntil(() -> !warnings.isEmpty());
+            assertThat(warnings).allMatch(line -> line.contains("name=renamed"));
+        }
+    }
+
+    @Test
+    void onlyOneExecutorReadsTheTableAtATime(Stack stack) throws Exception {
+        try (ExecutorFixture shop = ExecutorFixture.open(stack);
+                Connection blocker = stack.connect();
+                Connection first = stack.connect();
+                Connection second = stack.connect()) {
+            for (Connection each : List.of(blocker, first, second)) {
+                each.setAutoCommit(false);
+            }
+            schedule(stack, "remind", 1, "2090-01-01");
+            Sql.run(blocker, "LOCK tailrace.internal_command");
+            FutureTask<List<ScheduledName>> reading =
+                    new FutureTask<>(() -> ScheduledName.list(first, TableNames.DEFAULT, ScheduledName.MAX_BYTES));
+            new Thread(reading).start();
+            shop.awaitUntil(() -> shop.count("SELECT count(*) FROM pg_stat_activity"
+                            + " WHERE datname = current_database() AND wait_event = 'relation'")
+                    > 0);
+
+            assertThat(ScheduledName.list(second, TableNames.DEFAULT, ScheduledName.MAX_BYTES))
+                    .isEmpty();
+
+            blocker.rollback();
+            assertThat(reading.get()).hasSize(1);
+            assertThat(ScheduledName.list(second, TableNames.DEFAULT, ScheduledName.MAX_BYTES))
+                    .hasSize(1);
         }
     }
 

@@ -16,7 +16,10 @@ import java.util.List;
 public record ScheduledName(String name, long count, Instant firstDue, boolean isSample) {
 
     /** No index finds these commands. A table up to this size is read whole, and a larger one is sampled. */
-    public static final long MAX_BYTES = 2_000_000_000L;
+    public static final long MAX_BYTES = 300_000_000L;
+
+    private static final String TRY_LOCK =
+            "SELECT pg_try_advisory_xact_lock(hashtextextended('tailrace scheduled names ' || ?, 0))";
 
     /** The UNION is needed because {@code pg_partition_tree} returns nothing for an unpartitioned table. */
     private static final String SIZE = """
@@ -28,11 +31,19 @@ public record ScheduledName(String name, long count, Instant firstDue, boolean i
             SELECT command_name, count(*), min(greatest(run_at, not_before)) FROM %s TABLESAMPLE SYSTEM (?)
             WHERE status = 'PENDING' AND greatest(run_at, not_before) > now() GROUP BY 1 ORDER BY 3, 1 LIMIT 10000""";
 
-    /** Returns the names, the one that is due first at the front. Takes no row lock. Ends the connection's transaction. */
+    /**
+     * Returns the names, the one that is due first at the front, or none while another executor reads them. Takes no row
+     * lock. Ends the connection's transaction.
+     */
     public static List<ScheduledName> list(Connection connection, TableNames tables, long maxBytes)
             throws SQLException {
         String table = tables.qualified(tables.internalCommand());
-        Sql.run(connection, "SET LOCAL statement_timeout = '30s'");
+        // The socket timeout of an executor's connections is at least 10 s.
+        Sql.run(connection, "SET LOCAL statement_timeout = '8s'");
+        if (!Sql.isTrue(connection, TRY_LOCK, table)) {
+            connection.rollback();
+            return List.of();
+        }
         long bytes = Sql.one(connection, SIZE, row -> row.getLong(1), table, table);
         boolean isSample = bytes > maxBytes;
         List<ScheduledName> names = Sql.list(

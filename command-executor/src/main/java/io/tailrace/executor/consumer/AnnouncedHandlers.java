@@ -41,13 +41,20 @@ public record AnnouncedHandlers(TailraceConfig config) {
         }
     }
 
-    /** Returns a test of whether one of these sets of handlers takes a command name. A set that is not announced takes none. */
-    public Predicate<String> handledBy(Set<String> digests) {
+    /**
+     * Returns a test of whether one of these sets of handlers takes a command name. It is empty if a set is not announced,
+     * because its executors have only just started or are of an earlier release.
+     */
+    public Optional<Predicate<String>> handledBy(Set<String> digests) {
         Map<String, String> announced = new OperationsTopic(config).read(prefix());
-        List<Handlers> sets = digests.stream()
-                .map(digest -> parse(announced.getOrDefault(digest, "")))
+        if (!announced.keySet().containsAll(digests)) {
+            return Optional.empty();
+        }
+        List<Handlers> sets = announced.entrySet().stream()
+                .filter(entry -> digests.contains(entry.getKey()))
+                .map(entry -> parse(entry.getValue()))
                 .toList();
-        return name -> sets.stream().anyMatch(set -> set.find(name).isPresent());
+        return Optional.of(name -> sets.stream().anyMatch(set -> set.find(name).isPresent()));
     }
 
     private String prefix() {
