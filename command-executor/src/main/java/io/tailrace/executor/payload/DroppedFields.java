@@ -18,6 +18,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -113,7 +114,11 @@ final class DroppedFields {
     private static boolean isAssigned(Field field, Object owner) throws IllegalAccessException {
         Object value = field.get(owner);
         if (!field.getType().isPrimitive()) {
-            return value != null;
+            // Jackson 3 does not fill a final collection through its getter, so that keeps its initial value.
+            return value != null
+                    && !List.of().equals(value)
+                    && !Set.of().equals(value)
+                    && !Map.of().equals(value);
         }
         return value instanceof Number number ? number.doubleValue() != 0 : !value.equals(false) && !value.equals('\0');
     }

@@ -34,6 +34,9 @@ final class UnwrittenFields {
     /** A brace, or a string and the colon that makes it a name. */
     private static final Pattern TOKEN = Pattern.compile("[{}]|\"((?:[^\"\\\\]++|\\\\.)*+)\"(\\s*:)?");
 
+    /** Ends the walk through records that contain each other. */
+    private static final int MAX_RECORD_DEPTH = 20;
+
     private final Object payload;
     private final String json;
     private final JsonWriter writer;
@@ -52,24 +55,46 @@ final class UnwrittenFields {
 
     /** @throws IllegalArgumentException if a value is lost */
     static void check(Object payload, String json, JsonWriter writer) {
-        new UnwrittenFields(payload, json, writer).visit(payload);
+        if (!hasOnlyRecords(payload, MAX_RECORD_DEPTH)) {
+            new UnwrittenFields(payload, json, writer).visit(payload);
+        }
+    }
+
+    /** Each component of a record has its getter, so the usual payload is spared the search of its JSON. */
+    private static boolean hasOnlyRecords(@Nullable Object value, int depth) {
+        if (value == null || !hasParts(value)) {
+            return true;
+        }
+        Stream<?> parts = value instanceof Record
+                ? PayloadClass.of(value.getClass()).properties().stream().map(each -> each.valueIn(value))
+                : elementsOf(value);
+        return depth > 0 && parts != null && parts.allMatch(part -> hasOnlyRecords(part, depth - 1));
     }
 
     private void visit(@Nullable Object value) {
         if (value == null || !hasParts(value) || !visited.add(value)) {
             return;
         }
-        if (value instanceof Object[] array) {
-            Stream.of(array).forEach(this::visit);
+        Stream<?> elements = elementsOf(value);
+        if (elements != null) {
+            elements.forEach(this::visit);
         } else if (!PayloadClass.isOfJdk(value.getClass())) {
             visitFields(value);
-        } else if (value instanceof Collection<?> elements) {
-            elements.forEach(this::visit);
-        } else if (value instanceof Map<?, ?> map) {
-            map.values().forEach(this::visit);
-        } else if (value instanceof Optional<?> optional) {
-            optional.ifPresent(this::visit);
         }
+    }
+
+    /** Null unless the value is a container. */
+    private static @Nullable Stream<?> elementsOf(Object value) {
+        if (value instanceof Object[] array) {
+            return Stream.of(array);
+        }
+        if (value instanceof Map<?, ?> map) {
+            return map.values().stream();
+        }
+        if (value instanceof Optional<?> optional) {
+            return optional.stream();
+        }
+        return value instanceof Collection<?> elements ? elements.stream() : null;
     }
 
     /** The containers of libraries, such as JSON trees and lazy collections, have serializers of their own. */
@@ -83,10 +108,7 @@ final class UnwrittenFields {
         List<Property> suspects = new ArrayList<>();
         for (Property property : PayloadClass.of(owner.getClass()).properties()) {
             Object value = property.valueIn(owner);
-            // A record writes all its components, which spares most payloads the search for names.
-            if (value != null
-                    && hasParts(value)
-                    && (owner instanceof Record || !Collections.disjoint(allNames(), property.names()))) {
+            if (value != null && hasParts(value) && !Collections.disjoint(allNames(), property.names())) {
                 visit(value);
             }
             // A key is not lost, because it has its own column.

@@ -10,10 +10,11 @@ import org.jspecify.annotations.Nullable;
 public final class NotedEvents {
     /** Reads the notes, empties them and sets the watched names, in this order. */
     private static final String EXCHANGE = """
-            WITH noted AS MATERIALIZED (SELECT current_setting('tailrace.noted_events', true) AS notes),
+            WITH noted AS MATERIALIZED (SELECT current_setting('tailrace.noted_events', true) AS notes,
+                    current_setting('tailrace.watched_events', true) AS watched),
                 renewed AS MATERIALIZED (SELECT *, set_config('tailrace.noted_events', '', true) AS emptied,
                     set_config('tailrace.watched_events', ?, true) AS watching FROM noted)
-            SELECT note->>0, note->>1, note->>2, coalesce(note->>3, '{}')
+            SELECT note->>0, note->>1, note->>2, coalesce(note->>3, '{}'), watched = ''
               FROM renewed, json_array_elements(concat('[', rtrim(notes, ','), ']')::json) note""";
 
     private static final String ANY_AGREES = """
@@ -24,9 +25,10 @@ public final class NotedEvents {
      * An event that was written in SQL.
      *
      * @param name without a version suffix
+     * @param hasOverflowed whether later events may be missing from the notes
      */
     public record Note(
-            String name, @Nullable String key, @Nullable String tenant, String json) {}
+            String name, @Nullable String key, @Nullable String tenant, String json, boolean hasOverflowed) {}
 
     private NotedEvents() {}
 
@@ -35,7 +37,8 @@ public final class NotedEvents {
         return Sql.list(
                 connection,
                 EXCHANGE,
-                row -> new Note(row.getString(1), row.getString(2), row.getString(3), row.getString(4)),
+                row -> new Note(
+                        row.getString(1), row.getString(2), row.getString(3), row.getString(4), row.getBoolean(5)),
                 String.join(" ", names));
     }
 

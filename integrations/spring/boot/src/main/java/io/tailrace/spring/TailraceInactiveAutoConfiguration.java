@@ -26,9 +26,8 @@ import org.springframework.util.ClassUtils;
 class TailraceInactiveAutoConfiguration {
     private static final String HANDLERS = "io.tailrace.executor.handler.Handlers";
 
-    /** An application with one of these beans has set Tailrace up as plain Java does. Some of the classes are optional. */
-    private static final Set<String> OWN_SETUP =
-            Set.of(TailraceClient.class.getName(), HANDLERS, "io.tailrace.runtime.Tailrace");
+    /** An application with one of these beans runs its handlers as plain Java does. The classes are optional. */
+    private static final Set<String> OWN_EXECUTOR = Set.of(HANDLERS, "io.tailrace.runtime.Tailrace");
 
     /** The bean that recognizes the classes with a listener of {@code tailraceListeners}. It exists only beside Spring Kafka. */
     private static final String LISTENER_FILTER = "tailraceEagerListeners";
@@ -37,7 +36,14 @@ class TailraceInactiveAutoConfiguration {
     SmartInitializingSingleton tailraceDataSourceCheck(ConfigurableListableBeanFactory beans) {
         return () -> {
             List<BeanClasses.Entry> all = new BeanClasses(beans).all();
-            if (all.stream().noneMatch(bean -> OWN_SETUP.contains(bean.type().getName())) && !onlyListens(beans, all)) {
+            if (all.stream().anyMatch(bean -> OWN_EXECUTOR.contains(bean.type().getName()))) {
+                return;
+            }
+            boolean needsNoTemplate =
+                    all.stream().anyMatch(bean -> bean.type() == TailraceClient.class) || listens(beans, all);
+            if (!needsNoTemplate
+                    || (ClassUtils.isPresent(HANDLERS, beans.getBeanClassLoader())
+                            && HandlerSearch.findsAny(beans, all))) {
                 throw new StartRefused(
                         "There are several DataSources and none is primary, so Tailrace would write no rows and run no handlers."
                                 + " Mark the one with Tailrace's tables with @TailraceDataSource, or set tailrace.enabled=false");
@@ -46,13 +52,12 @@ class TailraceInactiveAutoConfiguration {
     }
 
     /** A listener of {@code tailraceListeners} needs no database. */
-    private static boolean onlyListens(ConfigurableListableBeanFactory beans, List<BeanClasses.Entry> all) {
+    private static boolean listens(ConfigurableListableBeanFactory beans, List<BeanClasses.Entry> all) {
         if (!beans.containsBean(LISTENER_FILTER)) {
             return false;
         }
         var listeners = beans.getBean(LISTENER_FILTER, LazyInitializationExcludeFilter.class);
-        return all.stream().anyMatch(bean -> listeners.isExcluded(bean.name(), new RootBeanDefinition(), bean.type()))
-                && !(ClassUtils.isPresent(HANDLERS, beans.getBeanClassLoader()) && HandlerSearch.findsAny(beans, all));
+        return all.stream().anyMatch(bean -> listeners.isExcluded(bean.name(), new RootBeanDefinition(), bean.type()));
     }
 
     /** A class of its own, which is loaded only if the executor's classes are there. */

@@ -437,6 +437,21 @@ class ApplicationEventsTest {
     }
 
     @Test
+    void oneStatementThatForwardsMoreThanTheDatabaseNotesIsRefused() {
+        @TailraceEvent("sales.large")
+        record Large(int step, String text) {}
+        List<Object> collected = new ArrayList<>();
+        context.addApplicationListener(ApplicationListener.forPayload(collected::add));
+        Runnable forwardAtOnce = () -> {
+            IntStream.range(0, 40).forEach(step -> context.publishEvent(new Large(step, "x".repeat(10_000))));
+            jdbc.update(
+                    "INSERT INTO tailrace.outbox (event_name, payload) SELECT 'sales.large', json_array_elements(?::json)",
+                    tailrace.toJson(collected));
+        };
+        assertRefused(() -> commit(forwardAtOnce), BOTH_SETTINGS);
+    }
+
+    @Test
     void aListenerIsWarnedOfBecauseItMayForwardUnseen() {
         commit(() -> context.publishEvent(placed(1)));
         assertThat(takeRows()).containsExactly("1");

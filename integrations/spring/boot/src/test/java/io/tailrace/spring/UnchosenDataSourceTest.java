@@ -35,6 +35,9 @@ class UnchosenDataSourceTest {
                 application.withClassLoader(
                         new FilteredClassLoader("io.tailrace.executor", "org.springframework.kafka")),
                 application.withUserConfiguration(Listener.class, HandlerBeansTest.Plain.class),
+                application
+                        .withBean(TailraceClient.class, TailraceClient::create)
+                        .withUserConfiguration(HandlerBeansTest.Plain.class),
                 application.withUserConfiguration(Listener.class, HandlerMethodsTest.Calling.class))) {
             wrong.run(context -> assertThat(context)
                     .getFailure()

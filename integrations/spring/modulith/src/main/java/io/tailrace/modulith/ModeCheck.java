@@ -1,6 +1,7 @@
 package io.tailrace.modulith;
 
 import io.tailrace.client.TailraceEvent;
+import io.tailrace.spring.events.Forwarding;
 import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.BeanFactoryUtils;
 import org.springframework.beans.factory.ListableBeanFactory;
@@ -55,9 +56,9 @@ final class ModeCheck implements ApplicationListener<ApplicationEvent>, Ordered,
             return;
         }
         if (!hasBroker.obtain() && configuration.obtain().supports(event)) {
-            throw new IllegalStateException(
+            throw Forwarding.failCommit(new IllegalStateException(
                     "%s is externalized, but nothing would send it, because %s is not set. Set it to outbox."
-                            .formatted(type.getName(), ExternalizationMode.PROPERTY));
+                            .formatted(type.getName(), ExternalizationMode.PROPERTY)));
         }
     }
 

@@ -24,6 +24,7 @@ import io.tailrace.jackson3.Jackson3Codec;
 import java.math.BigDecimal;
 import java.nio.charset.StandardCharsets;
 import java.time.DayOfWeek;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -178,6 +179,26 @@ class RoundTripTest {
                     .hasMessageContainingAll("Line.cents", "transient")
                     .hasMessageNotContaining("4711");
             write(Handlers.none(), payload);
+        }
+    }
+
+    @TailraceCommand("basket")
+    public static final class Basket {
+        private final List<String> items = new ArrayList<>();
+
+        public List<String> getItems() {
+            return items;
+        }
+    }
+
+    @Test
+    void refusesACollectionThatOnlyJackson2FillsThroughItsGetter() {
+        Basket basket = new Basket();
+        basket.getItems().add("teapot");
+        if (codec instanceof Jackson3Codec) {
+            assertThatThrownBy(() -> write(handlersOf(Basket.class), basket)).hasMessageContaining("Basket.items");
+        } else {
+            write(handlersOf(Basket.class), basket);
         }
     }
 

@@ -83,6 +83,18 @@ final class SqlWrites {
         for (Note note : notes) {
             equalTo(note).ifPresentOrElse(this::forward, () -> requireOtherEvent(note));
         }
+        if (notes.stream().anyMatch(Note::hasOverflowed)) {
+            candidates.values().stream()
+                    .map(Candidate::publication)
+                    .filter(open -> open.needsRow() && !open.isStated)
+                    .findFirst()
+                    .ifPresent(open -> {
+                        throw Forwarding.failCommit(
+                                new IllegalStateException("The application writes more events in SQL than"
+                                        + " Tailrace can compare with its publishEvent of " + open.name + "."
+                                        + Forwarding.remedyForGuess(open.name)));
+                    });
+        }
     }
 
     private void forward(Candidate found) {
