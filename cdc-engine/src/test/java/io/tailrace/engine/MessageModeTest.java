@@ -275,7 +275,9 @@ class MessageModeTest {
                 String id = EngineFixture.query(
                         stack, "SELECT tailrace.emit('a.b', event_version => %d)::text".formatted(version));
                 ConsumerRecord<byte[], byte[]> record = fixture.awaitRecord(fixture.topics.rawEvents(), id);
-                assertThat(header(record, "ce_eventversion")).isEqualTo(Integer.toString(version));
+                // Zero counts as NULL.
+                assertThat(header(record, "ce_eventversion"))
+                        .isEqualTo(version == 0 ? "null" : Integer.toString(version));
                 assertThat(header(record, "tailrace-reason")).isEqualTo("null");
             }
         }

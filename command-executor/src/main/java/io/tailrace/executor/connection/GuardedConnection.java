@@ -121,9 +121,6 @@ final class GuardedConnection implements AutoCloseable {
             if (arguments != null && arguments.length > 0 && arguments[0] instanceof String sql && takesSql(name)) {
                 checkSql(sql);
             }
-            if (name.equals("unwrap") && arguments != null && ((Class<?>) arguments[0]).isInstance(proxy)) {
-                return proxy;
-            }
             // The driver's own objects send statements that the guard does not see.
             if (takesSql(name) || name.equals("setSavepoint") || name.equals("rollback") || name.equals("unwrap")) {
                 listener.beforeStatement();

@@ -94,9 +94,12 @@ final class LentConnection implements InvocationHandler {
                 rollback();
             }
             case "unwrap" -> {
-                Object unwrapped = guarded.invoke(self, method, arguments);
-                isUnwrapped |= !self.equals(unwrapped);
-                return unwrapped;
+                // A library that looks for the innermost connection must not commit on the row's.
+                if (argument instanceof Class<?> type && type.isInstance(self)) {
+                    return self;
+                }
+                isUnwrapped = true;
+                return guarded.invoke(self, method, arguments);
             }
             case "close" -> {
                 close();

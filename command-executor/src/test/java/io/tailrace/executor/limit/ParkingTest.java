@@ -181,7 +181,7 @@ class ParkingTest {
         table.wake(connection);
         return Sql.list(
                 connection,
-                "SELECT tenant_id || place FROM tailrace.internal_command" + AWAKE + " ORDER BY 1",
+                "SELECT concat(tenant_id, place) FROM tailrace.internal_command" + AWAKE + " ORDER BY 1",
                 row -> row.getString(1));
     }
 }
