@@ -183,7 +183,8 @@ class HandlerContext implements CommandContext, WebhookContext {
         try {
             return CustomHeaders.forHandler(row.headersJson());
         } catch (IllegalArgumentException e) {
-            throw new IllegalStateException("the headers of row " + id() + " are not an object of strings", e);
+            throw new IllegalStateException(
+                    "the headers of row " + id() + " are not an object of strings, numbers and booleans", e);
         }
     }
 

@@ -29,7 +29,7 @@ final class RowJson {
         try {
             return CustomHeaders.fromJson(json);
         } catch (IllegalArgumentException e) {
-            throw new AssertionError("the row's headers must be a JSON object of strings", e);
+            throw new AssertionError("the row's headers must be a JSON object of strings, numbers and booleans", e);
         }
     }
 }

@@ -49,6 +49,8 @@ final class SwarmLedger {
             FROM proof_swarm r, tailrace.schedule_command(?, r.key, 'queue', ordering_key => r.key, payload => ?::json, tenant_id => ?) s
             WHERE r.id = ?::uuid AND s.outcome <> 'RUNNING'""";
 
+    private static final String OTHER_NAME = "22023";
+
     private static final String MISSED_ITS_CALL = """
              FROM proof_swarm JOIN proof_swarm_queued q USING (id) JOIN proof_swarm_effect e USING (id)
             WHERE e.n < q.n OR e.tenants[1] IS DISTINCT FROM q.tenant""";
@@ -138,7 +140,14 @@ final class SwarmLedger {
 
     /** Asks for one more run for a tenant, on the key of a row. */
     void queueBeside(String id, String name, @Nullable String tenant, SwarmMain.Script script) throws SQLException {
-        SqlRunner.execute(connection, QUEUE, tenant, name, script.toJson(), tenant, id);
+        try {
+            SqlRunner.execute(connection, QUEUE, tenant, name, script.toJson(), tenant, id);
+        } catch (SQLException e) {
+            // If a command of another name waits, the caller is told so, and is owed no run.
+            if (!OTHER_NAME.equals(e.getSQLState())) {
+                throw e;
+            }
+        }
         adoptOtherCommands();
     }
 

@@ -185,8 +185,8 @@ class StoppedKeysPipelineTest {
             insert(table, "shared", "north", "{\"n\":2}", "{}");
             insert(table, "alone", "east", rejected, "{}");
         }
-        // The router refuses this event, because a header must be a string.
-        insert("e", "routed", "east", "{}", "{\"total\": 1}");
+        // The router refuses this event, because a header must not be an array.
+        insert("e", "routed", "east", "{}", "{\"total\": [1]}");
         insert("e", "routed", "west", "{}", "{}");
 
         awaitKeys(
