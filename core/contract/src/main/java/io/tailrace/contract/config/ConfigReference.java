@@ -36,7 +36,8 @@ public final class ConfigReference {
                 ## Checking a file
 
                 `tailrace config check` lists all problems of a file at once, and then exits with 3. An unknown setting is a
-                problem, so that a misspelling cannot leave a default in force.
+                problem, so that a misspelling cannot leave a default in force. So is a name or pattern that matches no valid name, such as
+                `sales` instead of `sales.*` under `redact.events`.
 
                 The check also covers certificates, the state directory and handler jars, so run it with the user and
                 class path of the process. It warns if Kafka does not answer, or has [a bug that loses
@@ -46,7 +47,7 @@ public final class ConfigReference {
                 A setting can be valid and yet never apply. You would then rely on something that does not happen, so the
                 check and each start warn about the following, without failing:
 
-                - a name or pattern that matches no valid name, or no event of its subscription;
+                - a name or pattern that matches no event of its subscription;
                 - a command name that resembles a handler's but matches none (other names may be another executor's);
                 - a rule without a topic, or a subscription's pattern without a rule, under `router.routes.default: none`;
                 - a `max-attempts` of the router above 2, which it never reaches;
