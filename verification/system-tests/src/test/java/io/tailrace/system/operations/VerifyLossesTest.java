@@ -149,8 +149,8 @@ class VerifyLossesTest {
         log.start();
         logger.addAppender(log);
         String again = """
-                INSERT INTO tailrace.outbox (id, event_name, ordering_key, payload)
-                SELECT id, '%s', ordering_key, payload FROM tailrace.outbox WHERE id = '%s' RETURNING id""";
+                INSERT INTO tailrace.outbox (id, event_name, ordering_key, payload, tenant_id)
+                SELECT id, '%s', ordering_key, payload, tenant_id FROM tailrace.outbox WHERE id = '%s' RETURNING id""";
         try (VerifiedPipeline pipeline =
                 new VerifiedPipeline(stack, settings -> settings.subscription(BILLING, "sales.*"))) {
             List<UUID> ids = pipeline.app.insertEvents(SOLD, "order-1", 1, 2);
@@ -167,7 +167,9 @@ class VerifyLossesTest {
                     .singleElement()
                     .asString()
                     .contains("rowId=" + ids.get(1), "name=sales.order-paid");
-            assertThat(pipeline.parts.run("verify")).contains("1 row of billing: handled, but a different event");
+            assertThat(pipeline.parts.runFailing("verify"))
+                    .contains("missing billing " + ids.get(1))
+                    .doesNotContain("missing billing " + ids.get(0));
         } finally {
             logger.detachAppender(log);
         }
