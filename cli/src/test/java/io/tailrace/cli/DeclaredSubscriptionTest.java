@@ -143,7 +143,9 @@ class DeclaredSubscriptionTest {
             try (Tailrace application =
                     application(file).parts(PartType.values()).start()) {
                 awaitReady(application);
-                publish(stack, "sales.placed");
+                // Without a key, because a dead letter that stops its key never expires.
+                stack.execute(
+                        "INSERT INTO tailrace.outbox (event_name, payload) VALUES ('sales.placed', '{\"card\":4711}')");
                 WAIT.until(() -> meters.find("tailrace.upkeep.expired.letters").tag("x", "billing").counters().stream()
                         .anyMatch(counter -> counter.count() == 1));
                 lines.list.clear();

@@ -114,6 +114,9 @@ class SpringBacklogTest {
                             "tailrace.parts=engine,router,executor",
                             "tailrace.topics.partitions=1",
                             "tailrace.executor.workers=1",
+                            // All scenarios use one key, and some of their rows die.
+                            "tailrace.executor.on-dead-letter=continue",
+                            "tailrace.subscriptions.jobs.on-dead-letter=continue",
                             "tailrace.router.state-directory=" + state)
                     .run();
             jdbc = new JdbcTemplate(context.getBean(DataSource.class));

@@ -33,8 +33,10 @@ class DifferentHandlersTest {
         TestApplication app = TestApplication.create(stack);
         List<String> names = List.of("shop.bill", "shop.mail", "shop.unknown", "shop.mail", "shop.bill");
         List<String> keys = List.of("a", "b");
-        try (TestPipeline pipeline =
-                        TestPipeline.migrated(stack, settings -> settings.with("executor.on-missing-handler", "dead"));
+        try (TestPipeline pipeline = TestPipeline.migrated(
+                        stack,
+                        settings -> settings.with("executor.on-missing-handler", "dead")
+                                .with("executor.on-dead-letter", "continue"));
                 CommandExecutor billing = executor(pipeline, "shop.bill");
                 CommandExecutor mail = executor(pipeline, "shop.mail")) {
             billing.start();
