@@ -80,6 +80,10 @@ class RenameTest {
         awaitInbox("status = 'COMPLETED'", 2);
         awaitInbox("status = 'PENDING' AND place IS NOT NULL", 3);
         awaitInbox("announced_at IS NOT NULL", 1);
+        // The router writes it after the announcement, and the rename deletes only the letters that it finds.
+        awaitUntil(
+                "the old name has the dead letter",
+                () -> !pipeline.deadLetters().rowIds("billing").isEmpty());
         app.insertEvent("sales.returned", "paused", 1);
         awaitInbox("hold IS NOT NULL", 1);
         assertThat(pipeline.run(RENAME, REFUSED)).contains("still configured");
