@@ -187,8 +187,9 @@ class TopicChangesTest {
         pipeline.stop(PipelineStage.ENGINE).start(PipelineStage.ENGINE);
         stopExecutors();
         startExecutor();
-        publish("unrouted.event", 0);
         publish("sales.order", 2);
+        // Last, because its dead letter stops the key.
+        publish("unrouted.event", 0);
         awaitHandled(1, 2);
         assertThat(pipeline.stack().reader().awaitCount(KEYS, TIMEOUT, deadLetterTopic))
                 .allMatch(each -> each.partition() < 3);
