@@ -98,12 +98,8 @@ public class UnreachableKafkaTest {
 
             UUID event = failRouterWithoutName(parts, admin, router, 2);
             await().atMost(TIMEOUT)
-                    .until(() -> admin.describeConsumerGroups(List.of(router))
-                            .all()
-                            .get()
-                            .get(router)
-                            .members()
-                            .isEmpty());
+                    .until(() -> admin.describeConsumerGroups(List.of(router)).all().get().values().stream()
+                            .allMatch(group -> group.members().isEmpty()));
             resolve(BROKER);
 
             routed.awaitRows(List.of(event));
