@@ -4,8 +4,6 @@ import static io.tailrace.engine.EngineFixture.header;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.tailrace.broker.client.KafkaHeaders;
-import io.tailrace.contract.header.Mark;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import io.tailrace.testkit.TopicReader;
@@ -309,12 +307,8 @@ class MappingTest {
                     "SELECT tailrace.reschedule_command('" + id + "', '2031-01-01 00:00:00+00')",
                     "BEGIN; SELECT tailrace.cancel_command('" + id + "'); ROLLBACK",
                     "SELECT tailrace.cancel_command('" + id + "')");
-            List<ConsumerRecord<byte[], byte[]>> records = withoutMarks(stack.reader()
-                    .await(
-                            "three records",
-                            all -> withoutMarks(all).size() >= 3,
-                            EngineFixture.TIMEOUT,
-                            fixture.topics.rawCommands()));
+            List<ConsumerRecord<byte[], byte[]>> records =
+                    stack.reader().awaitCount(3, EngineFixture.TIMEOUT, fixture.topics.rawCommands());
             assertThat(records)
                     .extracting(record -> header(record, "tailrace-kind"))
                     .containsExactly("command", "control", "control");
@@ -331,12 +325,6 @@ class MappingTest {
             assertThat(header(records.get(2), "tailrace-control")).isEqualTo("cancel");
             assertThat(records.get(2).value()).isNull();
         }
-    }
-
-    private static List<ConsumerRecord<byte[], byte[]>> withoutMarks(List<ConsumerRecord<byte[], byte[]>> records) {
-        return records.stream()
-                .filter(record -> !Mark.is(KafkaHeaders.fromKafka(record.headers())))
-                .toList();
     }
 
     private static String jsonOfSize(int bytes) {

@@ -11,6 +11,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
@@ -21,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reads topics from the beginning for test assertions, with a plain consumer that shares no code with the product.
- * Immutable; each read uses a new consumer without a group.
+ * It leaves out the engine's marks, which depend on timing. Immutable; each read uses a new consumer without a group.
  */
 public final class TopicReader {
 
@@ -29,20 +30,26 @@ public final class TopicReader {
 
     private final String bootstrapServers;
     private final IsolationLevel isolation;
+    private final boolean showsMarks;
 
-    private TopicReader(String bootstrapServers, IsolationLevel isolation) {
+    private TopicReader(String bootstrapServers, IsolationLevel isolation, boolean showsMarks) {
+        this.showsMarks = showsMarks;
         this.bootstrapServers = bootstrapServers;
         this.isolation = isolation;
     }
 
     /** Returns a reader of committed records. */
     public static TopicReader on(String bootstrapServers) {
-        return new TopicReader(bootstrapServers, IsolationLevel.READ_COMMITTED);
+        return new TopicReader(bootstrapServers, IsolationLevel.READ_COMMITTED, false);
     }
 
     /** Returns a reader that also sees open and aborted transactions. */
     public TopicReader uncommitted() {
-        return new TopicReader(bootstrapServers, IsolationLevel.READ_UNCOMMITTED);
+        return new TopicReader(bootstrapServers, IsolationLevel.READ_UNCOMMITTED, showsMarks);
+    }
+
+    public TopicReader withMarks() {
+        return new TopicReader(bootstrapServers, isolation, true);
     }
 
     /**
@@ -59,7 +66,7 @@ public final class TopicReader {
         }
         List<ConsumerRecord<byte[], byte[]>> read = new ArrayList<>();
         try (TopicScan scan = scan(topics)) {
-            scan.readTo(ends, READ_TIMEOUT, read::add);
+            scan.readTo(ends, READ_TIMEOUT, shown(read::add));
         }
         read.removeIf(
                 each -> each.offset() >= ends.getOrDefault(new TopicPartition(each.topic(), each.partition()), 0L));
@@ -82,8 +89,8 @@ public final class TopicReader {
     public int countAfter(int expected, Duration timeout, String topic) {
         AtomicInteger read = new AtomicInteger();
         try (TopicScan scan = scan(topic)) {
-            scan.readUntil(() -> read.get() >= expected, timeout, record -> read.incrementAndGet());
-            scan.readToEnd(READ_TIMEOUT, record -> read.incrementAndGet());
+            scan.readUntil(() -> read.get() >= expected, timeout, shown(record -> read.incrementAndGet()));
+            scan.readToEnd(READ_TIMEOUT, shown(record -> read.incrementAndGet()));
         }
         return read.get();
     }
@@ -121,7 +128,7 @@ public final class TopicReader {
                             read.size()));
                 }
                 int before = read.size();
-                scan.poll().forEach(read::add);
+                scan.poll().forEach(shown(read::add));
                 if (restartsAtEachRecord && read.size() > before) {
                     deadline = System.nanoTime() + timeout.toNanos();
                 }
@@ -149,6 +156,14 @@ public final class TopicReader {
     /** A key or value as text, or null. */
     public static @Nullable String text(byte @Nullable [] bytes) {
         return bytes == null ? null : new String(bytes, StandardCharsets.UTF_8);
+    }
+
+    private Consumer<ConsumerRecord<byte[], byte[]>> shown(Consumer<ConsumerRecord<byte[], byte[]>> visitor) {
+        return record -> {
+            if (showsMarks || !"tailrace.mark".equals(header(record, "ce_type"))) {
+                visitor.accept(record);
+            }
+        };
     }
 
     private TopicScan scan(String... topics) {

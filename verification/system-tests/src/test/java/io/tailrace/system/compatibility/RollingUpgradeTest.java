@@ -122,7 +122,7 @@ class RollingUpgradeTest {
             app.insertCommand("k", "{\"n\":2}");
             await().atMost(START_TIMEOUT).until(() -> app.effectsOf("k").size() == 2);
 
-            assertThat(stack.reader().read(pipeline.topics().rawCommands()))
+            assertThat(stack.reader().withMarks().read(pipeline.topics().rawCommands()))
                     .anyMatch(record -> Mark.is(KafkaHeaders.fromKafka(record.headers())));
             assertThat(stack.reader().read(pipeline.topics().deadLetters(Topics.COMMANDS)))
                     .isEmpty();
