@@ -36,6 +36,7 @@ final class CarriedEntries {
                     RECOVERY,
                     RENAMED,
                     REQUEUED,
+                    RULES,
                     SCHEMA,
                     SKIPPED,
                     SUBSCRIPTION -> true;

@@ -33,6 +33,7 @@ class OperationsKeyTest {
                         "patterns/",
                         "reconciled/",
                         "renamed/",
+                        "rules/",
                         "schema/",
                         "subscription/",
                         "topic-risks/",

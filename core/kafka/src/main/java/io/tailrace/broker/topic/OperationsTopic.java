@@ -11,6 +11,7 @@ import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.OperationsKey;
 import io.tailrace.contract.record.Bytes;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -22,6 +23,7 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.Producer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A string key-value store on the operations topic, a compacted Kafka topic for Tailrace's own bookkeeping. Stateless.
@@ -79,17 +81,27 @@ public record OperationsTopic(KafkaConfig kafka, String name) {
                 throw new IllegalArgumentException("OperationsKey must list the kind of the key " + prefix + key);
             }
         }
-        if (values.isEmpty()) {
+        send(values.entrySet().stream()
+                .map(each -> entry(
+                        prefix + each.getKey(), Bytes.utf8(each.getValue()).array()))
+                .toList());
+    }
+
+    /** Deletes the entries with the prefix prepended to each key, and waits for all acknowledgements. */
+    public void delete(String prefix, Collection<String> keys) {
+        send(keys.stream().map(key -> entry(prefix + key, null)).toList());
+    }
+
+    private ProducerRecord<byte[], byte[]> entry(String key, byte @Nullable [] value) {
+        return new ProducerRecord<>(name, 0, Bytes.utf8(key).array(), value);
+    }
+
+    private void send(List<ProducerRecord<byte[], byte[]>> records) {
+        if (records.isEmpty()) {
             return;
         }
-        Consumer<Producer<byte[], byte[]>> send = producer -> values.entrySet().stream()
-                .map(each -> producer.send(new ProducerRecord<>(
-                        name,
-                        0,
-                        Bytes.utf8(prefix + each.getKey()).array(),
-                        Bytes.utf8(each.getValue()).array())))
-                .toList()
-                .forEach(AdminCalls::await);
+        Consumer<Producer<byte[], byte[]>> send =
+                producer -> records.stream().map(producer::send).toList().forEach(AdminCalls::await);
         Optional<Shared<SharedKafka>> held = SharedKafka.ifHeld(kafka);
         if (held.isPresent()) {
             try (Shared<SharedKafka> clients = held.get()) {

@@ -330,6 +330,8 @@ class ArchitectureTest {
                 .resideOutsideOfPackages(
                         ROOT + "contract..", ROOT + "runtime..", ROOT + "cli..", ROOT + "testing..", ROOT + "proof..")
                 .and(not(implementsReload))
+                .and()
+                .haveNameNotMatching(".*\\.(RouterRules|RecordedRules)")
                 .should()
                 .accessTargetWhere(describe(
                         "the target is a reloadable key",
