@@ -428,21 +428,6 @@ tests:
               runbook: runbooks/TailraceTopicLost.md
       - {alertname: TailraceTopicLost, eval_time: 11m}
 
-  - name: a destination is hidden from a subscription
-    interval: 1m
-    input_series:
-      - {series: 'tailrace_executor_hidden_topics{source="shop",subscription="billing"}', values: 0x4 1x4 0x4}
-    alert_rule_test:
-      - {alertname: TailraceTopicHidden, eval_time: 5m}
-      - alertname: TailraceTopicHidden
-        eval_time: 7m
-        exp_alerts:
-          - exp_labels: {severity: critical, source: shop, subscription: billing}
-            exp_annotations:
-              summary: Subscription billing may not describe a topic that has events for it.
-              runbook: runbooks/TailraceTopicHidden.md
-      - {alertname: TailraceTopicHidden, eval_time: 11m}
-
   - name: a received topic waits, and is then refused until a seek, while another executor stands by
     interval: 1m
     input_series:

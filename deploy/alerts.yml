@@ -181,13 +181,6 @@ groups:
         annotations:
           summary: The topic {{ $labels.topic }} was deleted, and the rows of {{ $labels.source }} are not restored yet.
           runbook: runbooks/TailraceTopicLost.md
-      - alert: TailraceTopicHidden
-        expr: max by (namespace, source, subscription) (tailrace_executor_hidden_topics) > 0
-        for: 1m
-        labels: {severity: critical}
-        annotations:
-          summary: Subscription {{ $labels.subscription }} may not describe a topic that has events for it.
-          runbook: runbooks/TailraceTopicHidden.md
       - alert: TailraceInboundStopped
         expr: max by (namespace, source, inbound, topic) (tailrace_inbound_refused + tailrace_inbound_waiting) > 0
         for: 5m

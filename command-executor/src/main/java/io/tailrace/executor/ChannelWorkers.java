@@ -10,6 +10,7 @@ import io.tailrace.contract.BackgroundLoop;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.Health.State;
 import io.tailrace.contract.StartRefused;
+import io.tailrace.contract.StopSignal;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.executor.consumer.ConsumerSpec;
@@ -82,6 +83,7 @@ final class ChannelWorkers implements AutoCloseable {
     private final BackgroundLoop refreshLoop;
     private final CountDownLatch firstRefresh = new CountDownLatch(1);
     private volatile Health sourceHealth = new Health(State.STARTING, "");
+    private volatile boolean hasStartedSource;
     private volatile @Nullable RowSource source;
     private volatile @Nullable KeyedWorkerPool workerPool;
     private volatile @Nullable WorkerContext context;
@@ -175,15 +177,22 @@ final class ChannelWorkers implements AutoCloseable {
         return (limitsExternal || handlers.hasWebhook()) && lease.compareTo(transaction) > 0 ? lease : transaction;
     }
 
-    /** Starts reading the source's topics in the background. */
-    void startSource() {
-        refreshLoop.start();
+    /** Starts reading the source's topics in the background, unless that has happened. */
+    synchronized void startSource() {
+        if (!hasStartedSource) {
+            hasStartedSource = true;
+            refreshLoop.start();
+        }
+    }
+
+    StopSignal stopSignal() {
+        return refreshLoop.stopSignal();
     }
 
     /** Waits briefly for the source's first checks. Until this returns, the caller and not the log reports a refusal. */
     void awaitFirstRefresh(Duration timeout) {
         try {
-            if (!firstRefresh.await(timeout.toMillis(), TimeUnit.MILLISECONDS)) {
+            if (hasStartedSource && !firstRefresh.await(timeout.toMillis(), TimeUnit.MILLISECONDS)) {
                 LOG.info("Kafka has not responded yet; startup continues in the background");
             }
         } catch (InterruptedException e) {
@@ -256,6 +265,14 @@ final class ChannelWorkers implements AutoCloseable {
         sourceHealth = Health.ready();
     }
 
+    /** A ready state with a detail says why the channel reads nothing, although a rolling update may go on. */
+    void mark(Health health) {
+        if (health.isReady() && !health.detail().isEmpty() && !health.equals(sourceHealth)) {
+            LOG.warn("Subscription {} waits: {}", name, health.detail());
+        }
+        sourceHealth = health;
+    }
+
     /** Makes the channel unready until {@link #markReady}. Its consumer goes on. */
     void markWaiting(String problem) {
         sourceHealth = new Health(State.WAITING, problem);
@@ -284,7 +301,9 @@ final class ChannelWorkers implements AutoCloseable {
     /** Whether rows can reach the workers. Those that cannot are in no other gauge, because nobody has read them. */
     private boolean isConsuming() {
         ExecutorConsumer consumer = startedConsumer;
-        return (consumer == null ? sourceHealth : consumer.health()).isReady();
+        return consumer == null
+                ? sourceHealth.equals(Health.ready())
+                : consumer.health().isReady();
     }
 
     /** The first problem of the topics, the database, the consumer or the handlers. */
@@ -297,9 +316,10 @@ final class ChannelWorkers implements AutoCloseable {
                             shared.database().health(), shared.limits().health(), consumer.health(), watchdog.health())
                     .filter(each -> !each.isReady())
                     .findFirst()
-                    .orElseGet(shared.log()::health);
+                    .orElseGet(
+                            () -> sourceHealth.detail().isEmpty() ? shared.log().health() : sourceHealth);
         }
-        return health.isReady() || name.equals(Topics.COMMANDS)
+        return (health.isReady() && health.detail().isEmpty()) || name.equals(Topics.COMMANDS)
                 ? health
                 : new Health(health.state(), "subscription %s: %s".formatted(name, health.detail()));
     }

@@ -14,6 +14,7 @@ import io.tailrace.broker.topic.TopicCatalog;
 import io.tailrace.broker.topic.TopicProvisioner;
 import io.tailrace.broker.topic.TopicView;
 import io.tailrace.contract.Daemons;
+import io.tailrace.contract.Deadline;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.Health.State;
 import io.tailrace.contract.Part;
@@ -42,6 +43,7 @@ import io.tailrace.executor.webhook.WebhookHandler;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -64,12 +66,12 @@ public final class ExecutorPart implements Part {
     private static final Logger LOG = LoggerFactory.getLogger(CommandExecutor.class);
 
     /** How long {@link #start} waits for the Kafka checks before they continue in the background. */
-    private static final Duration KAFKA_CHECK_TIMEOUT = Duration.ofSeconds(10);
+    static final Duration KAFKA_CHECK_TIMEOUT = Duration.ofSeconds(10);
 
     /** How often the executor looks for recreated topics and, if it has no command handlers, for peers with some. */
     private static final Duration REFRESH_INTERVAL = Duration.ofSeconds(2);
 
-    private static final Duration APPLICATION_POLL_INTERVAL = Duration.ofMillis(50);
+    static final Duration APPLICATION_POLL_INTERVAL = Duration.ofMillis(50);
 
     private final TailraceConfig config;
     private final Clock clock;
@@ -140,8 +142,11 @@ public final class ExecutorPart implements Part {
             }
         }
         // A refusal within this time reaches the caller as an exception.
+        Deadline deadline = Deadline.after(KAFKA_CHECK_TIMEOUT);
         workers.awaitFirstRefresh(KAFKA_CHECK_TIMEOUT);
-        Health current = health();
+        // The application may publish as soon as this returns, so the routers should know the subscriptions' patterns.
+        subscriptions.forEach(each -> each.awaitFirstRefresh(deadline.remaining()));
+        Health current = workers.health();
         if (current.state() == State.FAILED) {
             close();
             throw new StartRefused(current.detail());
@@ -161,8 +166,8 @@ public final class ExecutorPart implements Part {
         }
         return Stream.concat(Stream.of(workers), subscriptions.stream())
                 .map(ChannelWorkers::health)
-                .filter(health -> !health.isReady())
-                .findFirst()
+                .filter(health -> !health.isReady() || !health.detail().isEmpty())
+                .min(Comparator.comparing(Health::isReady))
                 // A topic that waits leaves the executor ready, so that handlers run on and a rolling update can
                 // finish.
                 .orElseGet(() -> receiver.map(Receiver::health).orElseGet(Health::ready));
@@ -256,7 +261,7 @@ public final class ExecutorPart implements Part {
                 SubscriptionSource.configOf(config, subscription), subscription.name(), registry, history.activity());
         subscriptions.add(channel);
         channel.open(
-                new SubscriptionSource(config, () -> routes, subscription, channel, clock),
+                new SubscriptionSource(config, subscription, channel, () -> workers.startedConsumer() != null, clock),
                 new ChannelHandlers(subscription.name(), handlers, webhook),
                 null,
                 pool.openChannel(subscription.name()),
@@ -285,16 +290,17 @@ public final class ExecutorPart implements Part {
                 return Optional.of(APPLICATION_POLL_INTERVAL);
             }
             ConsumerSpec consumerSpec = prepareTopics(admin, commandTopics, peers);
-            // The checks have run, so a refusal reaches the start. Joining now would stall the assigned partitions.
-            awaitsApplication = !handlers.mayBegin();
-            if (awaitsApplication) {
-                workers.markWaiting("handlers begin when the application is ready");
-                return Optional.of(APPLICATION_POLL_INTERVAL);
-            }
             Optional<String> reasonToWait = copyGate.reasonToWait();
             if (reasonToWait.isPresent()) {
                 workers.markWaiting(reasonToWait.get());
                 return Optional.of(REFRESH_INTERVAL);
+            }
+            // The checks have run, so a refusal reaches the start. Joining now would stall the assigned partitions.
+            awaitsApplication = !handlers.mayBegin();
+            if (awaitsApplication) {
+                subscriptions.forEach(ChannelWorkers::startSource);
+                workers.markWaiting("handlers begin when the application is ready");
+                return Optional.of(APPLICATION_POLL_INTERVAL);
             }
             peers.updateStandby(admin);
             joinGroup(peers, consumerSpec);

@@ -1,6 +1,6 @@
 package io.tailrace.executor;
 
-import io.tailrace.broker.topic.PatternHistory;
+import io.tailrace.broker.subscription.Enrollment.Span;
 import io.tailrace.contract.Deadline;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.SubscriptionConfig.From;
@@ -12,6 +12,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Clock;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -31,7 +32,7 @@ import org.slf4j.LoggerFactory;
  * <tr><th>Kafka knows it</th><th>the table does</th><th></th></tr>
  * <tr><td>no</td><td>no</td><td>begins where {@code from} says</td></tr>
  * <tr><td>yes</td><td>either</td><td>resumes at its offsets</td></tr>
- * <tr><td>no</td><td>yes</td><td>skips the outbox's older events, and reads all topics from the earliest record</td></tr>
+ * <tr><td>no</td><td>yes</td><td>skips the outbox's older events, and reads the raw topic again</td></tr>
  * </table>
  *
  * <p>The table is written after Kafka, and read before it. So neither a crash nor a second executor can take a first start
@@ -82,11 +83,11 @@ final class StoredStart {
      *
      * @return the starts by pattern, once all older events are skipped
      */
-    Optional<Map<String, PatternHistory.Start>> restore() throws SQLException {
+    Optional<Map<String, Span>> restore() throws SQLException {
         List<Start> starts = inTransaction(table -> {
             // A pattern that the table lacks begins now.
             for (String pattern : subscription.events()) {
-                table.add(subscription.name(), pattern, Duration.ZERO, subscription.from() == From.EARLIEST);
+                table.add(subscription.name(), pattern, Duration.ZERO, false);
             }
             return table.read().stream()
                     .filter(start -> start.subscription().equals(subscription.name()))
@@ -100,8 +101,10 @@ final class StoredStart {
                 subscription.name(),
                 skipped);
         return Optional.of(starts.stream()
+                .filter(start -> subscription.events().contains(start.pattern()))
                 .collect(Collectors.toMap(
-                        Start::pattern, start -> new PatternHistory.Start(start.since(), start.fromEarliest()))));
+                        Start::pattern,
+                        start -> new Span(Optional.of(start.since()), start.fromEarliest(), Optional.empty()))));
     }
 
     /** Returns whether the end of the outbox was reached. */
@@ -121,24 +124,24 @@ final class StoredStart {
                 .formatted(skipped);
     }
 
-    /** Copies the starts that Kafka has. If the database does not take them, the next call tries again. */
-    void save(Map<String, PatternHistory.Start> starts) {
+    /** Copies the starts that Kafka has. Returns false if the database has failed, and the call must be repeated. */
+    boolean save(Map<String, Span> spans) {
         try {
-            isSaved = isSaved || inTransaction(table -> isUsable(table) && add(table, starts));
+            isSaved = isSaved || inTransaction(table -> isUsable(table) && add(table, spans));
+            return true;
         } catch (SQLException e) {
             LOG.debug("The start of subscription {} cannot be stored; will retry", subscription.name(), e);
+            return false;
         }
     }
 
-    private boolean add(SubscriptionStartTable table, Map<String, PatternHistory.Start> starts) throws SQLException {
+    private boolean add(SubscriptionStartTable table, Map<String, Span> spans) throws SQLException {
         // Sorted, so that two executors cannot deadlock.
         for (String pattern : subscription.events().stream().sorted().toList()) {
-            PatternHistory.Start start = starts.getOrDefault(pattern, new PatternHistory.Start(clock.instant(), false));
+            Span span = spans.getOrDefault(pattern, Span.ADDED);
+            Instant now = clock.instant();
             table.add(
-                    subscription.name(),
-                    pattern,
-                    Duration.between(start.since(), clock.instant()),
-                    start.fromEarliest() || subscription.from() == From.EARLIEST);
+                    subscription.name(), pattern, Duration.between(span.since().orElse(now), now), span.fromEarliest());
         }
         return true;
     }

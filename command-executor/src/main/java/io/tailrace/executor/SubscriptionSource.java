@@ -1,102 +1,112 @@
 package io.tailrace.executor;
 
 import io.tailrace.broker.client.AdminCalls;
+import io.tailrace.broker.offsets.GroupProgress;
 import io.tailrace.broker.offsets.OffsetCheckpoint;
+import io.tailrace.broker.subscription.CatchUp;
+import io.tailrace.broker.subscription.Enrollment;
 import io.tailrace.broker.topic.PartitionHistory;
-import io.tailrace.broker.topic.PatternHistory;
-import io.tailrace.broker.topic.TopicCatalog;
-import io.tailrace.broker.topic.TopicProvisioner;
-import io.tailrace.broker.topic.TopicRisks;
-import io.tailrace.broker.topic.TopicSpec;
+import io.tailrace.broker.topic.RecordedSubscriptions;
 import io.tailrace.contract.Deadline;
+import io.tailrace.contract.Health;
 import io.tailrace.contract.config.DeadLetterPolicy;
 import io.tailrace.contract.config.ExecutorConfig;
-import io.tailrace.contract.config.RetentionConfig;
-import io.tailrace.contract.config.RoutesConfig;
-import io.tailrace.contract.config.SubscribedTopics;
 import io.tailrace.contract.config.SubscriptionConfig;
-import io.tailrace.contract.config.SubscriptionConfig.From;
 import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.executor.SubscriptionPatterns.Role;
 import io.tailrace.executor.consumer.ConsumerSpec;
 import io.tailrace.executor.consumer.EventDecoder;
 import io.tailrace.executor.consumer.ExecutorConsumer;
 import io.tailrace.executor.consumer.SubscriptionOffsets;
+import io.tailrace.executor.subscription.Beginning;
+import io.tailrace.executor.subscription.DeclaredPatterns;
+import io.tailrace.executor.subscription.EnrollmentLock;
+import io.tailrace.executor.subscription.GroupMembers;
+import io.tailrace.executor.subscription.Reading;
+import io.tailrace.executor.subscription.RouterConfirmation;
 import io.tailrace.postgres.SubscriptionStartTable.Start;
 import java.sql.SQLException;
 import java.time.Clock;
 import java.time.Duration;
-import java.util.ArrayList;
+import java.time.Instant;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Supplier;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.OffsetSpec;
-import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.UnknownMemberIdException;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Finds a subscription's Kafka topics, initializes their offsets, and has its workers read them. One thread only. */
+/** Enrolls a subscription, leads it through its {@link Beginning}, and has its workers read its topics. One thread only. */
 final class SubscriptionSource implements ChannelWorkers.RowSource {
 
     private static final Logger LOG = LoggerFactory.getLogger(SubscriptionSource.class);
 
     /** A static member can restart with other patterns, and cause no rebalance. */
-    private static final Duration COMPARISON_INTERVAL = Duration.ofSeconds(30);
+    private static final Duration REVIEW_INTERVAL = Duration.ofSeconds(30);
 
-    private static final Duration RISK_INTERVAL = Duration.ofSeconds(30);
-
-    private static final Duration CREATE_TIMEOUT = Duration.ofSeconds(10);
+    /** For a wait that may end at any moment, as a catch-up does. */
+    private static final Duration SHORT_PAUSE = Duration.ofMillis(250);
 
     private final TailraceConfig config;
-    private final Supplier<RoutesConfig> routes;
     private final SubscriptionConfig subscription;
     private final Clock clock;
     private final ChannelWorkers workers;
+    private final BooleanSupplier mayConsume;
+    private final String group;
     private final String redeliveryTopic;
-    private final SubscriptionTopics finder;
-
-    /** The topics being consumed, including the redelivery topic. */
-    private volatile List<String> topics = List.of();
-
-    /** The hash of each topic's id; set before the topic is consumed. */
-    private final Map<String, String> topicIdHashes = new ConcurrentHashMap<>();
-
-    /** Whether all topics that existed at startup have offsets. */
-    private boolean started;
-
-    private final SubscriptionPatterns patterns;
+    private final SubscriptionTopics watch;
     private final StoredStart storedStart;
     private final FormerNames formerNames;
+    private final EnrollmentLock lock;
+    private final GroupMembers members;
+    private final DeclaredPatterns patterns;
+    private final RouterConfirmation routers;
 
-    private long comparedAtRebalance;
-    private Deadline nextComparison = Deadline.after(Duration.ZERO);
-    private Deadline nextRiskCheck = Deadline.after(Duration.ZERO);
-    private List<String> risks = List.of();
+    /** The executor's start returns by then, and the application may publish events of its patterns. */
+    private final Instant latestBeginning;
 
-    /** @param routes supplies the current routes, which a reload may change */
+    /** Null until the subscription may read. */
+    private volatile @Nullable Reading reading;
+
+    /** The topics being consumed; none while this executor stays out of the group. */
+    private volatile List<String> topics = List.of();
+
+    private boolean standsBy;
+    private boolean isRecorded;
+    private boolean awaitsApplication;
+    private long reviewedAtRebalance;
+    private Deadline nextReview = Deadline.after(Duration.ZERO);
+
+    /** @param mayConsume false while the application starts; the subscription is enrolled meanwhile */
     SubscriptionSource(
             TailraceConfig config,
-            Supplier<RoutesConfig> routes,
             SubscriptionConfig subscription,
             ChannelWorkers workers,
+            BooleanSupplier mayConsume,
             Clock clock) {
         this.config = config;
-        this.routes = routes;
-        this.patterns = new SubscriptionPatterns(config, subscription, clock);
-        this.storedStart = new StoredStart(config, subscription, workers::pool, clock);
-        this.formerNames = new FormerNames(config, subscription);
         this.subscription = subscription;
         this.clock = clock;
         this.workers = workers;
+        this.mayConsume = mayConsume;
+        this.group = config.namespace()
+                .executorGroup(subscription.name(), config.source().name());
         this.redeliveryTopic = config.topicNames().redelivery(subscription.name());
-        this.finder = workers.closeOnStop(new SubscriptionTopics(config, subscription.name()));
-        workers.metrics.registerHiddenTopics(finder::hiddenCount);
+        this.watch = workers.closeOnStop(new SubscriptionTopics(config, subscription.name()));
+        this.storedStart = new StoredStart(config, subscription, workers::pool, clock);
+        this.formerNames = new FormerNames(config, subscription);
+        this.lock = new EnrollmentLock(config, subscription.name(), workers::pool);
+        this.members = new GroupMembers(config, group, subscription.events());
+        this.patterns = new DeclaredPatterns(subscription, lock, members, clock);
+        this.routers = new RouterConfirmation(config, workers.stopSignal());
+        this.latestBeginning = clock.instant().plus(ExecutorPart.KAFKA_CHECK_TIMEOUT);
     }
 
     /** Returns the configuration of a subscription's workers. */
@@ -114,217 +124,225 @@ final class SubscriptionSource implements ChannelWorkers.RowSource {
                 .withMissingHandlerTimeout(subscription.missing().timeout()));
     }
 
-    /** Polls for new topics, because a routed topic is created only with its first event. */
     @Override
     public Optional<Duration> refresh(Admin admin) {
+        if (awaitsApplication && !mayConsume.getAsBoolean()) {
+            return Optional.of(ExecutorPart.APPLICATION_POLL_INTERVAL);
+        }
         Optional<String> rename = formerNames.reasonToWait();
         if (rename.isPresent()) {
             workers.markWaiting(rename.get());
             return Optional.of(ExecutorConsumer.BACKOFF);
         }
-        compareWithMembers(admin);
-        SubscribedTopics wanted = topicsOf(subscription.events());
-        Map<String, Uuid> existing = finder.look(wanted, knownTopics());
-        if (!started) {
-            // Offsets may remain for any topic, and one that is missed now would be read from its start.
-            existing = SubscriptionTopics.listAll(admin);
-        }
-        createOwnTopics(admin, existing.keySet());
-        refreshTopics(admin, wanted, existing);
-        if (started && patterns.role() != Role.AWAIT_HANDOVER) {
-            finder.problem().ifPresentOrElse(workers::markWaiting, workers::markReady);
-        }
-        warnOfCompaction(admin, wanted);
-        return Optional.of(started ? finder.untilNextLook() : ExecutorConsumer.BACKOFF);
-    }
-
-    /** Asks for the group's members only if they may have changed. */
-    private void compareWithMembers(Admin admin) {
+        Beginning beginning = new Beginning(offsets(admin), subscription, clock);
         ExecutorConsumer consumer = workers.startedConsumer();
         long rebalances = consumer == null ? 0 : consumer.rebalances();
-        boolean isSettled = consumer != null && consumer.health().isReady() && patterns.role() == Role.READ;
-        if (!isSettled || rebalances != comparedAtRebalance || nextComparison.isExpired()) {
-            patterns.compareWithMembers(admin);
-            comparedAtRebalance = rebalances;
-            nextComparison = Deadline.after(COMPARISON_INTERVAL);
-        }
-    }
-
-    /** The topics being consumed, and those that this executor would create again. */
-    private List<String> knownTopics() {
-        List<String> known = new ArrayList<>(topics);
-        if (config.topics().autoCreate()) {
-            new TopicCatalog(config.topicNames(), config.topics())
-                    .restorableTopics(subscription.name())
-                    .forEach(spec -> known.add(spec.name()));
-        }
-        return known;
-    }
-
-    /** The subscription reads on, because each pause would let compaction remove more. */
-    private void warnOfCompaction(Admin admin, SubscribedTopics wanted) {
-        if (nextRiskCheck.isExpired()) {
-            nextRiskCheck = Deadline.after(RISK_INTERVAL);
-            List<String> found = new TopicRisks(admin, config)
-                    .ofDestinations(
-                            subscription.name(),
-                            topics.stream().filter(wanted::isRoutedTo).toList());
-            found.stream()
-                    .filter(risk -> !risks.contains(risk))
-                    .forEach(risk -> LOG.warn("Events can be lost: {}", risk));
-            risks = found;
-        }
-    }
-
-    /** A router recreates them only if its configuration has the subscription. It reports those that stay missing. */
-    private void createOwnTopics(Admin admin, Set<String> existing) {
-        if (!config.topics().autoCreate()) {
-            return;
-        }
-        TopicProvisioner provisioner =
-                new TopicProvisioner(admin, config.kafka().bootstrapServers(), true);
-        new TopicCatalog(config.topicNames(), config.topics())
-                .restorableTopics(subscription.name()).stream()
-                        .filter(spec -> !existing.contains(spec.name()))
-                        // A first router that a quota refuses deletes only the dead letter topics that it created.
-                        .filter(spec -> spec.cleanup() == TopicSpec.Cleanup.DELETE
-                                || PartitionHistory.read(config).stored().isPresent())
-                        .forEach(spec -> provisioner
-                                .createAsync(spec, CREATE_TIMEOUT)
-                                .exceptionally(error -> {
-                                    LOG.debug("Topic {} cannot be created", spec.name(), error);
-                                    return null;
-                                }));
-    }
-
-    private void refreshTopics(Admin admin, SubscribedTopics wanted, Map<String, Uuid> existing) {
-        SubscriptionOffsets offsets = offsets(admin);
-        if (topics.isEmpty()) {
-            new OffsetCheckpoint(config, offsets.group()).restore(admin);
-        }
-        // A topic that no route names any more may still hold or receive unhandled events.
-        List<String> previous = topics.isEmpty() ? offsets.initializer().resumableTopics(existing.keySet()) : topics;
-        List<String> routed = existing.keySet().stream()
-                .filter(topic -> wanted.contains(topic) || previous.contains(topic))
-                .filter(topic -> !topic.equals(redeliveryTopic))
-                .sorted()
-                .toList();
-        List<String> all = new ArrayList<>(routed);
-        all.add(redeliveryTopic);
-        all.stream()
-                .filter(existing::containsKey)
-                .forEach(topic -> topicIdHashes.put(
-                        topic, SubscriptionOffsets.topicIdHash(Objects.requireNonNull(existing.get(topic)))));
-        if (started && all.equals(topics)) {
-            storedStart.save(patterns.starts());
-            return;
-        }
+        Optional<Health> wait = Optional.empty();
         try {
-            List<String> copies = routed.stream()
-                    .filter(topic -> !previous.contains(topic) && wanted.isCopied(topic, previous))
-                    .toList();
-            if (!prepareStart(offsets, routed)) {
-                return;
+            if (consumer == null
+                    || !consumer.health().isReady()
+                    || rebalances != reviewedAtRebalance
+                    || nextReview.isExpired()) {
+                nextReview = Deadline.after(Duration.ZERO);
+                wait = review(admin, beginning);
+                reviewedAtRebalance = rebalances;
             }
-            initializeOffsets(offsets, routed, copies);
-        } catch (UnknownMemberIdException e) {
-            // Only a member may commit now. Join with the topics that have offsets, and initialize the others next
-            // time.
-            if (previous.contains(redeliveryTopic)) {
-                consume(previous);
-            }
-            return;
+        } catch (SQLException e) {
+            wait = waiting("its enrollment needs the database: " + e.getMessage());
         }
-        LOG.info("Subscription {} reads events from the topics {}", subscription.name(), all);
-        storedStart.save(patterns.starts());
-        consume(all);
-        started = true;
+        Reading current = reading;
+        if (current != null) {
+            consume(admin, beginning.offsets(), current);
+        }
+        workers.mark(wait.orElseGet(Health::ready));
+        if (awaitsApplication) {
+            return Optional.of(ExecutorPart.APPLICATION_POLL_INTERVAL);
+        }
+        if (wait.isPresent() || standsBy) {
+            return Optional.of(ExecutorConsumer.BACKOFF);
+        }
+        return Optional.of(current != null && current.isCatchingUp() ? SHORT_PAUSE : watch.untilNextLook());
     }
 
-    private SubscribedTopics topicsOf(List<String> events) {
-        return SubscribedTopics.of(events, routes.get(), config.topicNames(), config.subscriptionNames());
+    /** Brings the enrollment up to date, and decides what to read. Returns what the subscription waits for. */
+    private Optional<Health> review(Admin admin, Beginning beginning) throws SQLException {
+        awaitsApplication = false;
+        if (reading == null) {
+            new OffsetCheckpoint(config, group).restore(admin);
+            Optional<String> obstacle = storedStart.reasonToWait();
+            if (obstacle.isPresent()) {
+                return waiting(obstacle.get());
+            }
+        }
+        GroupMembers.Running running = members.read(admin);
+        if (lock.read().isEmpty()) {
+            Optional<Health> obstacle = enroll(admin, beginning, running);
+            if (obstacle.isPresent()) {
+                return obstacle;
+            }
+        }
+        Enrollment enrollment = patterns.declare(lock.read().orElseThrow(), running);
+        // A process that fails while it starts should end no pattern.
+        boolean mayRead = mayConsume.getAsBoolean();
+        if (mayRead && !running.hasWider()) {
+            enrollment = patterns.endOthers(admin, enrollment, running);
+        }
+        Optional<Health> unconfirmed = enrollment.isConfirmed() ? Optional.empty() : routers.await(admin, enrollment);
+        if (!enrollment.isConfirmed() && unconfirmed.isEmpty()) {
+            Enrollment awaited = enrollment;
+            Instant since = Collections.min(List.of(clock.instant(), latestBeginning));
+            enrollment = lock.change(
+                    awaited,
+                    (current, now) ->
+                            current.equals(awaited) ? beginning.plan(current).confirmed(since) : current);
+        }
+        if (!enrollment.isConfirmed()) {
+            unconfirmed = unconfirmed.or(() -> waiting("the routers have yet to confirm its patterns"));
+        }
+        if (enrollment.catchUp().filter(catchUp -> catchUp.ranges().isEmpty()).isPresent()) {
+            return unconfirmed;
+        }
+        if (!mayRead) {
+            awaitsApplication = unconfirmed.isEmpty();
+            return waiting("handlers begin when the application is ready");
+        }
+        setStandingBy(running.hasWider());
+        Reading next = catchUp(admin, beginning, enrollment);
+        reading = next;
+        boolean isSaved = unconfirmed.isEmpty() && storedStart.save(enrollment.spans());
+        if (isSaved && !standsBy && !next.isCatchingUp()) {
+            nextReview = Deadline.after(REVIEW_INTERVAL);
+        }
+        return unconfirmed;
     }
 
+    /** Stores the first enrollment, or returns why it cannot. */
+    private Optional<Health> enroll(Admin admin, Beginning beginning, GroupMembers.Running running)
+            throws SQLException {
+        if (running.hasOlder()) {
+            // Ready, so that the rolling update goes on.
+            return Optional.of(new Health(Health.State.READY, "it begins here once its older executors have stopped"));
+        }
+        Optional<Health> obstacle = routers.obstacleToEnrolling(admin);
+        if (obstacle.isPresent()) {
+            return obstacle;
+        }
+        List<Start> stored = storedStart.readAll();
+        if (lock.read().isPresent()) {
+            return Optional.empty();
+        }
+        Enrollment first;
+        if (beginning.hasReadDestinations()) {
+            first = beginning.afterDestinations();
+        } else if (stored.stream().anyMatch(start -> start.subscription().equals(subscription.name()))) {
+            Optional<Map<String, Enrollment.Span>> restored = storedStart.restore();
+            if (restored.isEmpty()) {
+                return waiting(storedStart.progress());
+            }
+            first = beginning.afterLoss(restored.get());
+        } else {
+            formerNames.warnOnce(admin, stored);
+            first = beginning.asNew();
+        }
+        lock.change(first, (current, now) -> current.declaring(subscription.events(), subscription.onDeadLetter()));
+        return Optional.empty();
+    }
+
+    /** Leaves the events to executors with wider patterns, because some would wait here for a handler. */
+    private void setStandingBy(boolean hasWider) {
+        if (hasWider != standsBy) {
+            LOG.info(
+                    hasWider
+                            ? "Other executors have more event patterns, as in a rolling deployment, and handle all events: group={}"
+                            : "This executor has all event patterns of its group, and handles events: group={}",
+                    group);
+            isRecorded = false;
+        }
+        standsBy = hasWider;
+        if (!standsBy && !isRecorded) {
+            // A subscription that was only ever configured concerns only the processes that configure it.
+            RecordedSubscriptions recorded = new RecordedSubscriptions(config);
+            if (config.stated().isDeclared(subscription.name())
+                    || recorded.read().containsKey(subscription.name())) {
+                recorded.write(subscription);
+            }
+            isRecorded = true;
+        }
+    }
+
+    /** Ends the catch-up if its ranges are finished. */
+    private Reading catchUp(Admin admin, Beginning beginning, Enrollment enrollment) throws SQLException {
+        List<CatchUp.Range> unfinished = enrollment
+                .catchUp()
+                .map(catchUp -> catchUp.unfinished(
+                        admin, GroupProgress.read(admin, group).finishedUpTo()))
+                .orElse(List.of());
+        Enrollment next = enrollment;
+        if (enrollment.catchUp().isPresent() && unfinished.isEmpty() && !standsBy) {
+            try {
+                next = lock.change(
+                        enrollment,
+                        (current, now) ->
+                                current.catchUp().equals(enrollment.catchUp()) ? beginning.finish(current) : current);
+            } catch (UnknownMemberIdException e) {
+                LOG.debug("Only a member of group {} can end its catch-up now", group, e);
+            }
+        }
+        return Reading.of(beginning, next, unfinished, reading);
+    }
+
+    private void consume(Admin admin, SubscriptionOffsets offsets, Reading current) {
+        List<String> wanted = watch.look(
+                admin,
+                Stream.concat(current.topics().stream(), Stream.of(redeliveryTopic))
+                        .toList());
+        if (standsBy) {
+            topics = List.of();
+        } else if (!wanted.equals(topics)) {
+            // The ranges of a catch-up have their offsets.
+            offsets.ensure(
+                    current.isCatchingUp()
+                            ? List.of()
+                            : wanted.stream().filter(current.topics()::contains).toList(),
+                    OffsetSpec.earliest());
+            offsets.ensure(List.of(redeliveryTopic), OffsetSpec.earliest());
+            LOG.info("Subscription {} reads events from the topics {}", subscription.name(), wanted);
+            topics = wanted;
+        } else if (!current.isCatchingUp()) {
+            watch.deleteOtherOffsets(admin, group, wanted);
+        }
+        if (workers.startedConsumer() == null) {
+            EventDecoder decoder = new EventDecoder(
+                    subscription,
+                    config.topicNames(),
+                    config.ceSource(),
+                    PartitionHistory.read(config),
+                    record -> Objects.requireNonNull(reading).takes(record));
+            workers.consume(
+                    new ConsumerSpec(group, () -> topics, decoder, watch.idHashes, members.announce(), this::endOf));
+        }
+    }
+
+    private long endOf(TopicPartition partition) {
+        return partition.topic().equals(redeliveryTopic)
+                ? Long.MAX_VALUE
+                : Objects.requireNonNull(reading).endOf(partition);
+    }
+
+    /** Kafka lets only a member commit for a group that has members. */
     private SubscriptionOffsets offsets(Admin admin) {
-        String group = patterns.group();
-        ExecutorConsumer reader = workers.startedConsumer();
+        ExecutorConsumer member = topics.isEmpty() ? null : workers.startedConsumer();
         return new SubscriptionOffsets(
                 config,
                 group,
                 admin,
-                reader == null
+                member == null
                         ? first -> AdminCalls.await(
                                 admin.alterConsumerGroupOffsets(group, first).all())
-                        : reader::commitInitialOffsets);
+                        : member::commitInitialOffsets);
     }
 
-    /** Settles where the subscription's patterns begin. Returns false if it has to be called again. */
-    private boolean prepareStart(SubscriptionOffsets offsets, List<String> routed) {
-        try {
-            Optional<String> obstacle = started ? Optional.empty() : storedStart.reasonToWait();
-            if (obstacle.isPresent()) {
-                workers.markWaiting(obstacle.get());
-                return false;
-            }
-            List<Start> stored = storedStart.readAll();
-            if (offsets.initializer().hasStarted(redeliveryTopic)) {
-                begin(offsets, routed, false);
-            } else if (stored.stream().anyMatch(start -> start.subscription().equals(subscription.name()))) {
-                Optional<Map<String, PatternHistory.Start>> restored = storedStart.restore();
-                restored.ifPresentOrElse(patterns::restore, () -> workers.markWaiting(storedStart.progress()));
-                return restored.isPresent();
-            } else {
-                formerNames.warnOnce(offsets.admin(), stored);
-                begin(offsets, routed, true);
-            }
-        } catch (SQLException e) {
-            if (!offsets.initializer().hasStarted(redeliveryTopic)) {
-                workers.markWaiting("the database cannot tell whether it has run before: " + e.getMessage());
-                return false;
-            }
-            begin(offsets, routed, false);
-        }
-        return true;
-    }
-
-    private void begin(SubscriptionOffsets offsets, List<String> routed, boolean isNew) {
-        if (started) {
-            return;
-        }
-        if (subscription.from() == From.LATEST) {
-            // Topics that match no pattern of an earlier start are consumed from their end.
-            SubscribedTopics known = topicsOf(isNew ? List.of() : patterns.ofEarlierStarts());
-            offsets.ensure(
-                    routed.stream().filter(topic -> !known.contains(topic)).toList(), OffsetSpec.latest());
-        }
-        patterns.store(isNew && subscription.from() == From.EARLIEST);
-    }
-
-    /** @param copies new topics that duplicate the events of topics already being consumed */
-    private void initializeOffsets(SubscriptionOffsets offsets, List<String> routed, List<String> copies) {
-        offsets.ensure(copies, oldestDeduplicatedOffset(config.retention(), clock));
-        offsets.ensure(routed, OffsetSpec.earliest());
-        // Must come last: the subscription counts as new until this topic has offsets.
-        offsets.ensure(List.of(redeliveryTopic), OffsetSpec.earliest());
-    }
-
-    /** Returns the oldest offset that the inbox still deduplicates. Older events would be handled twice. */
-    static OffsetSpec oldestDeduplicatedOffset(RetentionConfig retention, Clock clock) {
-        if (retention.inbox().isZero()) {
-            return OffsetSpec.earliest();
-        }
-
-        return OffsetSpec.forTimestamp(
-                retention.oldestDeduplicated(clock.instant()).toEpochMilli());
-    }
-
-    private void consume(List<String> initialized) {
-        EventDecoder decoder =
-                new EventDecoder(subscription, config.topicNames(), config.ceSource(), PartitionHistory.read(config));
-        topics = List.copyOf(initialized);
-        nextRiskCheck = Deadline.after(Duration.ZERO);
-        Supplier<List<String>> toRead = () -> patterns.role() == Role.YIELD ? List.of(redeliveryTopic) : topics;
-        workers.consume(new ConsumerSpec(
-                patterns.group(), toRead, decoder, topicIdHashes, patterns.clientIdSuffix(), patterns));
+    private static Optional<Health> waiting(String reason) {
+        return Optional.of(new Health(Health.State.WAITING, reason));
     }
 }

@@ -12,7 +12,6 @@ import io.tailrace.broker.history.HistoryRecorder;
 import io.tailrace.broker.offsets.CheckpointWriter;
 import io.tailrace.broker.offsets.GroupOffsetInitializer;
 import io.tailrace.broker.topic.PartitionCountCheck;
-import io.tailrace.broker.topic.RecordedDeadLetterPolicies;
 import io.tailrace.broker.topic.TopicCatalog;
 import io.tailrace.broker.topic.TopicProvisioner;
 import io.tailrace.broker.topic.TopicSpec;
@@ -50,6 +49,7 @@ import io.tailrace.router.routing.ReloadableRoutes;
 import io.tailrace.router.routing.RoutingDecider;
 import io.tailrace.router.routing.RoutingTable;
 import io.tailrace.router.routing.RulesDigest;
+import io.tailrace.router.routing.Subscribers;
 import io.tailrace.router.streams.RouterGroupMembership;
 import io.tailrace.router.streams.RunningTopology;
 import io.tailrace.router.streams.StoppingRouters;
@@ -337,8 +337,8 @@ public final class OutboxRouter implements Part {
         routeChangeListener = destinations::onRoutesChanged;
         routeChangeListener = routeChangeListener.andThen((changed, retry) -> schemas.onRoutesChanged());
         destinations.onRoutesChanged(config.router().routes(), config.router().retry());
-        RoutingDecider decider = new RoutingDecider(
-                routes, destinations, schemas.contractCheck(), new RecordedDeadLetterPolicies(config)::withConfigured);
+        RoutingDecider decider =
+                new RoutingDecider(routes, destinations, schemas.contractCheck(), Subscribers.of(config));
         RowPolicies rules = RowPolicies.of(config, limits);
         RouterContext context = new RouterContext(
                 topics, config.subscriptionNames(), decider, rules, metrics, clock, channels::canDispatch);

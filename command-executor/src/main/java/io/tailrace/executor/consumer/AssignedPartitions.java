@@ -261,7 +261,7 @@ final class AssignedPartitions implements ConsumerRebalanceListener {
 
     private OffsetAndMetadata toCommit(TopicPartition partition, OffsetMetadata metadata) {
         int each = OffsetMetadata.maxCharsPerPartition(active.size() + pending.size());
-        String suffix = startOffsets.metadataSuffix(partition);
+        String suffix = startOffsets.topicIdHash(partition);
         return new OffsetAndMetadata(
                 metadata.offset(), metadata.encode(Math.min(maxMetadataChars, each) - suffix.length()) + suffix);
     }

@@ -5,17 +5,19 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import java.util.function.ToLongFunction;
+import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The consumer group, topics and record decoder that an {@link ExecutorConsumer} uses.
  *
- * <p>The topic list may grow. Every partition of a topic must have a committed offset before the topic is listed.
+ * <p>The topic list may change. Every partition of a topic must have a committed offset before the topic is listed.
  * Immutable, apart from the live views of topics and topic ids.
  *
  * @param topics called before every poll; while it is empty, the consumer stays out of the group
  * @param topicIdHashes the {@linkplain SubscriptionOffsets#topicIdHash id hash} of each topic
- * @param patterns null for commands
+ * @param ends the offset up to which a partition may be read at present; 0 keeps it closed
  */
 public record ConsumerSpec(
         String group,
@@ -23,7 +25,7 @@ public record ConsumerSpec(
         DueRecordDecoder decoder,
         Map<String, String> topicIdHashes,
         String clientIdSuffix,
-        PatternHandover.@Nullable Patterns patterns) {
+        ToLongFunction<TopicPartition> ends) {
 
     /** Two clients of one process must not have the same name. */
     private static final AtomicInteger CLIENT_SEQUENCE = new AtomicInteger();
@@ -36,7 +38,7 @@ public record ConsumerSpec(
                 decoder,
                 topicIdHashes,
                 clientIdSuffix,
-                patterns);
+                ends);
     }
 
     /** A configured {@code client.id} is only the start, because the group's members know each other by the suffix. */

@@ -4,6 +4,7 @@ import io.tailrace.broker.client.KafkaHeaders;
 import io.tailrace.broker.topic.PartitionHistory;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.header.CommitTime;
+import io.tailrace.contract.header.EncodedHeaders;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.header.Received;
@@ -21,13 +22,14 @@ import io.tailrace.executor.queue.DueRecord;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.UUID;
+import java.util.function.Predicate;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Selects and decodes a subscription's events from the routed topics and from its redelivery topic. An event's place is
- * its {@code seq} header, on any topic.
+ * Selects and decodes a subscription's events from its stream, its redelivery topic, and the topics of its catch-up. An
+ * event's place is its {@code seq} header, on any topic.
  */
 public final class EventDecoder implements DueRecordDecoder {
 
@@ -36,10 +38,19 @@ public final class EventDecoder implements DueRecordDecoder {
     private final String ownSource;
     private final String rawTopic;
     private final PartitionHistory rawPartitions;
+    private final Predicate<ConsumerRecord<byte[], byte[]>> isNewEvent;
 
-    /** @param ownSource the {@code ce_source} whose events this executor handles */
+    /**
+     * @param ownSource the {@code ce_source} whose events this executor handles
+     * @param isNewEvent whether the subscription takes a record of any topic but the redelivery topic
+     */
     public EventDecoder(
-            SubscriptionConfig subscription, Topics topics, String ownSource, PartitionHistory rawPartitions) {
+            SubscriptionConfig subscription,
+            Topics topics,
+            String ownSource,
+            PartitionHistory rawPartitions,
+            Predicate<ConsumerRecord<byte[], byte[]>> isNewEvent) {
+        this.isNewEvent = isNewEvent;
         this.subscription = subscription;
         this.redeliveryTopic = topics.redelivery(subscription.name());
         this.ownSource = ownSource;
@@ -49,28 +60,32 @@ public final class EventDecoder implements DueRecordDecoder {
 
     @Override
     public boolean accepts(ConsumerRecord<byte[], byte[]> record) {
-        if (!ownSource.equals(KafkaHeaders.text(record, HeaderName.CE_SOURCE))) {
-            return false;
-        }
         if (record.topic().equals(redeliveryTopic)) {
-            return true;
+            return ownSource.equals(KafkaHeaders.text(record, HeaderName.CE_SOURCE));
         }
-        if (subscription.from() == SubscriptionConfig.From.LATEST
-                && record.headers().lastHeader(Received.HEADER) != null
-                && subscription.skipsAsHistory(KafkaHeaders.fromKafka(record.headers()))) {
-            return false;
-        }
-        String name = KafkaHeaders.text(record, HeaderName.CE_TYPE);
-        return name != null
-                && RowName.event(name)
-                        .name()
-                        .filter(event -> subscription.takes(event, version(event, versionHeader(record))))
-                        .isPresent();
+        return isNewEvent.test(record)
+                && !(subscription.from() == SubscriptionConfig.From.LATEST
+                        && record.headers().lastHeader(Received.HEADER) != null
+                        && subscription.skipsAsHistory(KafkaHeaders.fromKafka(record.headers())));
+    }
+
+    /** Returns the headers of a raw record with its whole {@code seq}, of which the record has only the epoch. */
+    public static Headers placed(ConsumerRecord<byte[], byte[]> raw) {
+        Headers headers = KafkaHeaders.fromKafka(raw.headers());
+        return headers.with(HeaderName.SEQ, headers.text(HeaderName.SEQ).orElse("") + ":" + raw.offset());
     }
 
     @Override
     public DueRecord decode(ConsumerRecord<byte[], byte[]> record) throws MalformedRecordException {
-        Headers headers = withPayloadHeader(KafkaHeaders.fromKafka(record.headers()), record.value() != null);
+        Headers found = record.topic().equals(rawTopic)
+                ? placed(record).forDestination()
+                : KafkaHeaders.fromKafka(record.headers()).without(HeaderName.ADDRESSES);
+        // Only a destination has encoded records. A worker loads the inserted payload from the raw topic.
+        boolean isEncoded = found.has(HeaderName.ENCODED);
+        byte[] value = isEncoded ? null : record.value();
+        Headers headers = isEncoded
+                ? EncodedHeaders.original(found).with(PayloadForm.OMITTED)
+                : withPayloadHeader(found, value != null);
         boolean fromLane = record.topic().equals(redeliveryTopic);
         UUID id = DueRecordDecoder.id(headers);
         Place seq = DueRecordDecoder.place(headers, HeaderName.SEQ);
@@ -88,12 +103,12 @@ public final class EventDecoder implements DueRecordDecoder {
                 fromLane ? DueRecordDecoder.revision(headers) : 0,
                 OptionalLong.empty(),
                 headers.kind().filter(RecordKind.BURY::equals).isPresent(),
-                content(headers, record.value(), raw));
+                content(headers, value, raw));
         return new DueRecord(
                 new TopicPartition(record.topic(), record.partition()),
                 record.offset(),
                 recordKey,
-                record.value() == null ? null : Bytes.of(record.value()),
+                value == null ? null : Bytes.of(value),
                 withRawLocation(headers, raw),
                 fromLane,
                 row);
@@ -104,7 +119,7 @@ public final class EventDecoder implements DueRecordDecoder {
         return headers.text(HeaderName.PAYLOAD).isPresent() ? headers : headers.with(PayloadForm.whole(hasValue));
     }
 
-    /** Adds the location in the raw topic for a later dead letter, because a destination may have a shorter retention. */
+    /** Adds the location in the raw topic for a later dead letter, which may lack the payload. */
     private Headers withRawLocation(Headers headers, RawMetadata raw) {
         return headers.text(HeaderName.ORIGIN_TOPIC).isPresent()
                 ? headers
@@ -147,14 +162,5 @@ public final class EventDecoder implements DueRecordDecoder {
 
     private static int version(RowName event, OptionalInt declared) {
         return event.version(declared).orElse(1);
-    }
-
-    private static OptionalInt versionHeader(ConsumerRecord<byte[], byte[]> record) {
-        String declared = KafkaHeaders.text(record, HeaderName.CE_EVENTVERSION);
-        try {
-            return declared == null ? OptionalInt.empty() : OptionalInt.of(Integer.parseInt(declared));
-        } catch (NumberFormatException e) {
-            return OptionalInt.empty();
-        }
     }
 }

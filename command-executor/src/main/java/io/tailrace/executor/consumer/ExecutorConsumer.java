@@ -21,6 +21,7 @@ import io.tailrace.executor.queue.QueueMemoryBudget;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
@@ -31,6 +32,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.InvalidOffsetException;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
@@ -113,7 +115,7 @@ public final class ExecutorConsumer implements AutoCloseable {
         this.spec = spec;
         this.queues = queues;
         this.metrics = metrics;
-        this.intake = new RecordIntake(config, spec, queues, metrics);
+        this.intake = new RecordIntake(spec, queues, metrics);
         Duration threeMissed = heartbeatInterval(config).multipliedBy(3);
         // A member sends no heartbeats while it joins, and brokers delay a new group by 3 s for each wave of members.
         Duration joining = Collections.min(List.of(sessionTimeout(config), KafkaTimeouts.SESSION));
@@ -220,7 +222,6 @@ public final class ExecutorConsumer implements AutoCloseable {
                     pollOnce(consumer, partitions, startOffsets);
                 }
             } finally {
-                intake.reset();
                 partitions.releaseAll();
                 // Not try-with-resources: the default close waits 30 seconds for an unreachable broker.
                 consumer.close(KAFKA_CALL_TIMEOUT);
@@ -286,23 +287,43 @@ public final class ExecutorConsumer implements AutoCloseable {
         if (mayRest(records)) {
             return;
         }
-        for (TopicPartition partition : records.partitions()) {
-            intake.enqueue(
-                    partitions.get(partition),
-                    records.records(partition),
-                    () -> consumer.currentLag(partition).orElse(0));
-        }
-        intake.finishPoll();
-        partitions.advanceTo(ConsumerPositions.known(consumer));
+        Map<TopicPartition, Long> positions = new HashMap<>(ConsumerPositions.known(consumer));
         for (PartitionAssignment assignment : partitions.activeAssignments()) {
-            assignment.offsetTracker().nextSeek().ifPresent(offset -> consumer.seek(assignment.partition(), offset));
+            TopicPartition partition = assignment.partition();
+            List<ConsumerRecord<byte[], byte[]>> polled = records.records(partition);
+            long end = endOf(assignment);
+            long last = polled.isEmpty() ? -1 : polled.get(polled.size() - 1).offset();
+            if (positions.getOrDefault(partition, last + 1) > end) {
+                polled = polled.stream().filter(record -> record.offset() < end).toList();
+                consumer.seek(partition, end);
+                positions.put(partition, end);
+            }
+            if (!polled.isEmpty()) {
+                intake.enqueue(
+                        assignment, polled, () -> consumer.currentLag(partition).orElse(0));
+            }
         }
-        applyBackpressure(consumer, partitions);
+        partitions.advanceTo(positions);
+        for (PartitionAssignment assignment : partitions.activeAssignments()) {
+            assignment.offsetTracker().nextSeek().ifPresent(offset -> {
+                consumer.seek(assignment.partition(), offset);
+                positions.put(assignment.partition(), offset);
+            });
+        }
+        applyBackpressure(consumer, partitions, positions);
         if (System.nanoTime() - nextCommit >= 0) {
             partitions.commitAsync();
             updateHealthAndMetrics(consumer, partitions);
             nextCommit = System.nanoTime() + COMMIT_INTERVAL.toNanos();
         }
+    }
+
+    /** An earlier owner may have read beyond the end, and the records that it has left unfinished must be read again. */
+    private long endOf(PartitionAssignment assignment) {
+        long end = spec.ends().applyAsLong(assignment.partition());
+        return end == Long.MAX_VALUE
+                ? end
+                : Math.max(end, assignment.offsetTracker().firstUnread());
     }
 
     private boolean isIdle() {
@@ -358,8 +379,11 @@ public final class ExecutorConsumer implements AutoCloseable {
         }
     }
 
-    /** Pauses full partitions, or all partitions while the database is down, and resumes those that have room. */
-    private void applyBackpressure(KafkaConsumer<byte[], byte[]> consumer, AssignedPartitions partitions) {
+    /** Pauses the partitions that are full or at their end, or all partitions while the database is down, and resumes those that have room. */
+    private void applyBackpressure(
+            KafkaConsumer<byte[], byte[]> consumer,
+            AssignedPartitions partitions,
+            Map<TopicPartition, Long> positions) {
         boolean workersPaused = queues.isPaused();
         Set<TopicPartition> paused = consumer.paused();
         List<TopicPartition> toPause = new ArrayList<>();
@@ -370,6 +394,7 @@ public final class ExecutorConsumer implements AutoCloseable {
             unsettled += assignment.offsetTracker().unsettledCount();
             boolean mayRead = QueueMemoryBudget.PROCESS_WIDE.update(assignment) && !workersPaused;
             isReadingPaused |= !mayRead;
+            mayRead &= positions.getOrDefault(assignment.partition(), 0L) < endOf(assignment);
             boolean isPaused = paused.contains(assignment.partition());
             if (!isPaused && !mayRead) {
                 toPause.add(assignment.partition());

@@ -1,9 +1,6 @@
 package io.tailrace.executor.consumer;
 
 import io.tailrace.broker.client.ProcessorLoad;
-import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.contract.header.HeaderName;
-import io.tailrace.executor.claim.EventContent;
 import io.tailrace.executor.metrics.ExecutorMetrics;
 import io.tailrace.executor.queue.DueRecord;
 import io.tailrace.executor.queue.FloodWatch;
@@ -12,7 +9,6 @@ import io.tailrace.executor.queue.OffsetTracker;
 import io.tailrace.executor.queue.PartitionAssignment;
 import io.tailrace.executor.queue.QueuedRecord;
 import java.util.ArrayList;
-import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
@@ -33,28 +29,17 @@ final class RecordIntake {
     private final KeyedWorkerPool queues;
     private final ExecutorMetrics metrics;
     private final FloodWatch floods;
-    private final RawPayloads payloads;
     private @Nullable RecordPacker packer;
 
-    /** The rows of this poll that wait for {@link #finishPoll}, by partition. */
-    private final List<Batch> held = new ArrayList<>();
-
-    /** @param encoded those of the rows that still lack their payloads */
-    private record Batch(PartitionAssignment assignment, List<QueuedRecord> rows, List<EncodedRow> encoded) {}
-
-    /** @param index in the rows of its batch */
-    private record EncodedRow(int index, RawPayloads.Encoded record, boolean isBacklog) {}
-
-    RecordIntake(TailraceConfig config, ConsumerSpec spec, KeyedWorkerPool queues, ExecutorMetrics metrics) {
+    RecordIntake(ConsumerSpec spec, KeyedWorkerPool queues, ExecutorMetrics metrics) {
         this.decoder = spec.decoder();
-        this.payloads = new RawPayloads(config.kafka(), config.topicNames().rawEvents(), decoder::accepts);
         this.queues = queues;
         this.metrics = metrics;
         this.floods = new FloodWatch(spec.group(), ProcessorLoad::recent, queues::hold);
     }
 
     /**
-     * Takes one partition's records of a poll. Call {@link #finishPoll} after the last partition.
+     * Takes one partition's records of a poll.
      *
      * @param lag how many offsets of the partition follow these records
      */
@@ -62,7 +47,6 @@ final class RecordIntake {
         assignment.recordEnd(() -> records.get(records.size() - 1).offset() + 1 + lag.getAsLong());
         OffsetTracker tracker = assignment.offsetTracker();
         List<QueuedRecord> due = new ArrayList<>(records.size());
-        List<EncodedRow> encoded = new ArrayList<>();
         assignment.recordPoll(records.get(0).offset());
         long now = nowMillis();
         for (ConsumerRecord<byte[], byte[]> record : records) {
@@ -77,15 +61,7 @@ final class RecordIntake {
                 }
                 if (tracker.offer(row.offset(), row.queueKey(), row.flow(), row.heapBytes())) {
                     boolean isBacklog = tracker.unsettledCount() > MAX_UNPACKED_ROWS;
-                    EventContent event = row.row().event();
-                    if (event != null && row.headers().has(HeaderName.ENCODED)) {
-                        var located = new RawPayloads.Encoded(
-                                record, event.raw().partition(), event.raw().offset());
-                        encoded.add(new EncodedRow(due.size(), located, isBacklog));
-                        due.add(row);
-                    } else {
-                        due.add(isBacklog ? pack(assignment, record, row) : row);
-                    }
+                    due.add(isBacklog ? pack(assignment, record, row) : row);
                 }
             } catch (DueRecordDecoder.MalformedRecordException error) {
                 if (tracker.skip(record.offset())) {
@@ -98,54 +74,7 @@ final class RecordIntake {
                 }
             }
         }
-        if (encoded.isEmpty()) {
-            queues.submit(assignment, due);
-        } else {
-            held.add(new Batch(assignment, due, encoded));
-        }
-    }
-
-    /**
-     * Gives the encoded rows their payloads, in one search for all partitions, and queues them. Only rows that the
-     * tracker has accepted are sought, because the records of a slow key are polled many times.
-     */
-    void finishPoll() {
-        if (held.isEmpty()) {
-            payloads.closeIfIdle();
-            return;
-        }
-        Iterator<ConsumerRecord<byte[], byte[]>> restored = payloads.restore(held.stream()
-                        .flatMap(batch -> batch.encoded().stream())
-                        .map(EncodedRow::record)
-                        .toList())
-                .iterator();
-        for (Batch batch : held) {
-            for (EncodedRow each : batch.encoded()) {
-                batch.rows().set(each.index(), decodeAgain(batch.assignment(), restored.next(), each.isBacklog()));
-            }
-            queues.submit(batch.assignment(), batch.rows());
-        }
-        held.clear();
-    }
-
-    /** Forgets the rows of an unfinished poll, and closes what was opened for payloads. Call it when a consumer ends. */
-    void reset() {
-        held.clear();
-        payloads.close();
-    }
-
-    private QueuedRecord decodeAgain(
-            PartitionAssignment assignment, ConsumerRecord<byte[], byte[]> record, boolean isBacklog) {
-        try {
-            DueRecord row = decoder.decode(record);
-            if (isBacklog) {
-                return pack(assignment, record, row);
-            }
-            assignment.offsetTracker().replace(row);
-            return row;
-        } catch (DueRecordDecoder.MalformedRecordException e) {
-            throw new IllegalStateException("bug in the executor: a record cannot be decoded with its payload", e);
-        }
+        queues.submit(assignment, due);
     }
 
     /** See {@link FloodWatch#review}. */

@@ -3,10 +3,8 @@ package io.tailrace.executor.consumer;
 import io.tailrace.broker.client.AdminCalls;
 import io.tailrace.broker.client.KafkaClients;
 import io.tailrace.broker.offsets.GroupOffsetInitializer;
-import io.tailrace.broker.offsets.OffsetMetadata;
 import io.tailrace.contract.config.TailraceConfig;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
@@ -18,7 +16,6 @@ import org.apache.kafka.clients.consumer.InvalidOffsetException;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.NoOffsetForPartitionException;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
-import org.apache.kafka.clients.consumer.OffsetAndTimestamp;
 import org.apache.kafka.clients.consumer.OffsetOutOfRangeException;
 import org.apache.kafka.common.TopicPartition;
 import org.slf4j.Logger;
@@ -35,9 +32,6 @@ final class StartOffsets {
 
     /** The id hash of each topic, as the current consumer first saw it. */
     private final Map<String, String> topicIdHashes = new HashMap<>();
-
-    /** The {@linkplain PatternHandover tag} of each routed partition, from the last time that it was assigned. */
-    private final Map<TopicPartition, String> patternTags = new HashMap<>();
 
     private final PartitionBarriers barriers;
 
@@ -62,14 +56,10 @@ final class StartOffsets {
                 topicIdHashes.computeIfAbsent(partition.topic(), spec.topicIdHashes()::get), "");
     }
 
-    /** What follows the progress in the metadata of a commit. */
-    String metadataSuffix(TopicPartition partition) {
-        return patternTags.getOrDefault(partition, "") + topicIdHash(partition);
-    }
-
     /** The offsets at which to start in those partitions that may be read now. */
-    Map<TopicPartition, OffsetAndMetadata> readableOffsets(
-            KafkaConsumer<?, ?> consumer, Set<TopicPartition> partitions) {
+    Map<TopicPartition, OffsetAndMetadata> readableOffsets(KafkaConsumer<?, ?> consumer, Set<TopicPartition> assigned) {
+        Set<TopicPartition> partitions = new HashSet<>(assigned);
+        partitions.removeIf(partition -> spec.ends().applyAsLong(partition) == 0);
         Map<TopicPartition, OffsetAndMetadata> committed = consumer.committed(partitions, timeout);
         Map<TopicPartition, OffsetAndMetadata> readable = new HashMap<>();
         Set<TopicPartition> invalid = new HashSet<>();
@@ -80,7 +70,8 @@ final class StartOffsets {
                 invalid.add(partition);
             } else {
                 readable.put(partition, offset);
-                if (offset.metadata().equals(SubscriptionOffsets.ADDED)) {
+                // A partition with an end is opened by its source.
+                if (SubscriptionOffsets.isAdded(offset) && spec.ends().applyAsLong(partition) == Long.MAX_VALUE) {
                     added.add(partition);
                 }
             }
@@ -96,64 +87,7 @@ final class StartOffsets {
             });
         }
 
-        PatternHandover.Patterns patterns = spec.patterns();
-        if (patterns != null) {
-            readable.replaceAll((partition, offset) ->
-                    isRouted(partition) ? takeOver(consumer, patterns, partition, offset) : offset);
-        }
         return readable;
-    }
-
-    /** False for the redelivery topic, whose records no pattern filters. */
-    private boolean isRouted(TopicPartition partition) {
-        return !config.topicNames().isReserved(partition.topic(), config.subscriptionNames());
-    }
-
-    /** Goes back to the events that executors with narrower patterns have skipped. */
-    private OffsetAndMetadata takeOver(
-            KafkaConsumer<?, ?> consumer,
-            PatternHandover.Patterns patterns,
-            TopicPartition partition,
-            OffsetAndMetadata committed) {
-        PatternHandover handover = PatternHandover.of(patterns, committed.offset(), committed.metadata());
-        patternTags.put(partition, handover.tag());
-        if (handover.hasExpired()) {
-            LOG.warn(
-                    "A pattern of this subscription had no executor for longer than the inbox's retention, so it counts as"
-                            + " newly added. To handle its recent events, run tailrace reconcile --since: group={} partition={}",
-                    spec.group(),
-                    partition);
-        }
-        if (!handover.goesBack()) {
-            return committed;
-        }
-        long skippedFrom = Math.min(
-                handover.offset(),
-                handover.since()
-                        .map(since -> offsetAt(consumer, partition, since))
-                        .orElse(Long.MAX_VALUE));
-        // Older events would be handled twice. This also keeps the offset within the topic's retention.
-        long start = Math.max(skippedFrom, offsetAt(consumer, partition, patterns.oldestDeduplicated()));
-        OffsetMetadata progress = OffsetMetadata.parse(committed.offset(), committed.metadata());
-        if (start >= progress.knownUpTo()) {
-            return committed;
-        }
-        start = Math.min(start, committed.offset());
-        LOG.info(
-                "Executors with other patterns have read a partition; it is read again for the events that they skipped:"
-                        + " group={} partition={} offset={}",
-                spec.group(),
-                partition,
-                start);
-        return new OffsetAndMetadata(
-                start, OffsetMetadata.offsetOnly(start).owned(progress.owned()).encode(0));
-    }
-
-    /** The first offset at or after a time; {@link Long#MAX_VALUE} if there is none. */
-    private long offsetAt(KafkaConsumer<?, ?> consumer, TopicPartition partition, Instant time) {
-        OffsetAndTimestamp found = consumer.offsetsForTimes(Map.of(partition, time.toEpochMilli()), timeout)
-                .get(partition);
-        return found == null ? Long.MAX_VALUE : found.offset();
     }
 
     /** Moves the client past deleted transaction markers. Returns the new positions; none if records may be gone. */

@@ -40,6 +40,11 @@ public record SubscriptionOffsets(
         return OffsetMetadata.TOPIC_TAG + Integer.toHexString(topicId.toString().hashCode());
     }
 
+    /** Whether the group has yet to begin with a partition that was added to its topic. */
+    public static boolean isAdded(OffsetAndMetadata offset) {
+        return offset.metadata().equals(ADDED);
+    }
+
     /** Whether an offset belongs to another topic of the same name. */
     static boolean isFromDeletedTopic(OffsetAndMetadata offset, String topicIdHash) {
         return offset.metadata().contains(OffsetMetadata.TOPIC_TAG)
@@ -90,8 +95,9 @@ public record SubscriptionOffsets(
             String[] previous = stored.getOrDefault(name, topic.topicId() + " " + withOffsets)
                     .split(" ", -1);
             boolean recreated = !previous[0].equals(topic.topicId().toString());
-            // Partitions that are added to Tailrace's own topics stay unused.
-            boolean isOwn = config.topicNames().isReserved(name, config.subscriptionNames());
+            // Partitions that are added to Tailrace's own topics stay unused, except in the subscriptions' stream.
+            boolean isOwn = config.topicNames().isReserved(name, config.subscriptionNames())
+                    && !name.equals(config.topicNames().subscriptionStream());
             int used =
                     Math.min(topic.partitions().size(), isOwn ? config.topics().partitions() : Integer.MAX_VALUE);
             if (recreated && !isOwn) {

@@ -122,10 +122,6 @@ public final class ExecutorMetrics extends HandlerMetrics {
         gauge("stuck.handlers", "Handlers still running 10 s after their timeout; each occupies a worker", runs, null);
     }
 
-    public void registerHiddenTopics(Supplier<Number> topics) {
-        gauge("hidden.topics", "Destinations of the subscription that the Kafka user may not describe", topics, null);
-    }
-
     public void registerHandlerSets(Supplier<Number> sets) {
         gauge("handler.sets", "Distinct handler sets among the executors of the source", sets, null);
     }

@@ -103,6 +103,11 @@ public final class OffsetTracker {
         return offset >= end;
     }
 
+    /** Returns the first offset that neither this owner nor the previous one has read. */
+    public synchronized long firstUnread() {
+        return end;
+    }
+
     /** Corrects the size of a row that {@link #offer} has just accepted, and its flow to an equal one. */
     public synchronized void replace(QueuedRecord resized) {
         queued.replace(resized);

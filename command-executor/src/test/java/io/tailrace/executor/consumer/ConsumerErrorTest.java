@@ -29,7 +29,7 @@ class ConsumerErrorTest {
                 new DueCommandDecoder(config.topicNames(), config.ceSource(), 0),
                 Map.of(),
                 "",
-                null);
+                any -> Long.MAX_VALUE);
         ExecutorMetrics metrics = new ExecutorMetrics(new SimpleMeterRegistry(), "default", "commands", 1);
 
         try (KeyedWorkerPool queues = new KeyedWorkerPool(WorkerCounts.of(1, false), name -> false);

@@ -7,6 +7,7 @@ import io.tailrace.broker.topic.KeyPartitions;
 import io.tailrace.broker.topic.PartitionHistory;
 import io.tailrace.broker.topic.PartitionHistory.EarlierCount;
 import io.tailrace.contract.config.SubscriptionConfig;
+import io.tailrace.contract.header.EncodedHeaders;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.name.Namespace;
@@ -33,7 +34,7 @@ class EventDecoderTest {
 
     private static final Topics TOPICS = new Topics(new Namespace("shop"));
 
-    private static final String ROUTED = "shop.events.sales";
+    private static final String ROUTED = TOPICS.subscriptionStream();
 
     private static final String REDELIVERY = TOPICS.redelivery("billing");
 
@@ -41,7 +42,8 @@ class EventDecoderTest {
             new SubscriptionConfig("billing", List.of("sales.order.*", "sales.refund.v2")),
             TOPICS,
             "shop/db",
-            new PartitionHistory(12, Optional.empty(), List.of(new EarlierCount("shop/db", 2, 1))));
+            new PartitionHistory(12, Optional.empty(), List.of(new EarlierCount("shop/db", 2, 1))),
+            any -> false);
 
     @Test
     void findsTheRawPartitionByTheCountOfTheEventsEpoch() {
@@ -95,25 +97,44 @@ class EventDecoderTest {
     }
 
     @Test
-    void acceptsSubscribedEventsAndRedeliveriesOfOwnSource() {
-        UUID id = UUID.randomUUID();
-        assertThat(accepts(ROUTED, headers(id, "sales.order.placed").build())).isTrue();
-        assertThat(accepts(ROUTED, headers(id, "sales.orders").build())).isFalse();
-        assertThat(accepts(ROUTED, headers(id, "sales.refund").build())).isFalse();
-        assertThat(accepts(ROUTED, headers(id, "sales.refund.v2").build())).isTrue();
-        assertThat(accepts(
-                        ROUTED,
-                        headers(id, "sales.refund")
-                                .put(HeaderName.CE_EVENTVERSION, "2")
-                                .build()))
-                .isTrue();
-        assertThat(accepts(REDELIVERY, headers(id, "sales.refund").build())).isTrue();
-        Headers foreign = headers(id, "sales.order.placed")
-                .put(HeaderName.CE_SOURCE, "shop/other")
+    void acceptsRedeliveriesOfItsOwnSource() {
+        Headers own = headers(UUID.randomUUID(), "sales.refund").build();
+
+        assertThat(accepts(REDELIVERY, own)).isTrue();
+        assertThat(accepts(REDELIVERY, own.with(HeaderName.CE_SOURCE, "shop/other")))
+                .isFalse();
+    }
+
+    @Test
+    void aRawRecordAndAnAddressedOneGiveTheSameHeaders() {
+        Headers event = headers(UUID.randomUUID(), "sales.order.placed").build();
+        Headers raw = event.toBuilder()
+                .put(HeaderName.SEQ, 3)
+                .put(HeaderName.KIND, RecordKind.EVENT.text())
+                .put(HeaderName.XID, 77)
                 .build();
-        assertThat(accepts(ROUTED, foreign)).isFalse();
-        assertThat(accepts(REDELIVERY, foreign)).isFalse();
-        assertThat(accepts(ROUTED, Headers.empty())).isFalse();
+        Headers addressed = event.with(HeaderName.SEQ, "3:42").with(HeaderName.ADDRESSES, "billing,crm");
+
+        assertThat(decode(TOPICS.rawEvents(), raw, "{}").orElseThrow().headers().entries())
+                .containsExactlyInAnyOrderElementsOf(
+                        decode(ROUTED, addressed, "{}").orElseThrow().headers().entries());
+    }
+
+    @Test
+    void anEncodedRecordOfADestinationLeavesItsPayloadToTheWorker() {
+        Headers plain = headers(UUID.randomUUID(), "sales.order.placed")
+                .put(HeaderName.CONTENT_TYPE, "application/json")
+                .build();
+        Headers encoded = EncodedHeaders.of(plain, "application/avro", "label");
+
+        EventContent event = Objects.requireNonNull(decode("shop.events.sales", encoded, "binary")
+                .orElseThrow()
+                .row()
+                .event());
+
+        assertThat(event.payload()).isNull();
+        assertThat(event.payloadOmitted()).isTrue();
+        assertThat(event.contentType()).isEqualTo("application/json");
     }
 
     @Property

@@ -32,7 +32,11 @@ class RecordPackerTest {
     void unpacksEventAsItWasDecoded(@ForAll long seed) throws Exception {
         Random random = new Random(seed);
         EventDecoder decoder = new EventDecoder(
-                new SubscriptionConfig("billing", List.of("sales.*")), TOPICS, "shop/db", PartitionHistory.of(12));
+                new SubscriptionConfig("billing", List.of("sales.*")),
+                TOPICS,
+                "shop/db",
+                PartitionHistory.of(12),
+                any -> true);
         ConsumerRecord<byte[], byte[]> record =
                 record("shop.events.sales", random, random.nextBoolean() ? null : text(random));
         DueRecord due = decoder.decode(record);

@@ -99,7 +99,6 @@ class MetricNamesTest {
         metrics.registerConsuming(() -> true);
         metrics.registerStuckHandlers(() -> 2);
         metrics.intakeRestarted();
-        metrics.registerHiddenTopics(() -> 0);
         metrics.registerHandlerSets(() -> 1);
         metrics.registerHasHandlers(true);
         metrics.registerPausedNames("paused", () -> 0);

@@ -1,6 +1,8 @@
 package io.tailrace.operations.reconcile;
 
+import io.tailrace.broker.deadletter.DiscardLog;
 import io.tailrace.broker.offsets.TopicLosses;
+import io.tailrace.broker.subscription.WithheldEvents;
 import io.tailrace.contract.config.ContractsConfig;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
@@ -10,9 +12,9 @@ import io.tailrace.contract.header.Received;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.operations.NamedSql;
+import io.tailrace.operations.OperationFailedException;
 import io.tailrace.operations.OperatorDatabase;
 import io.tailrace.operations.TimeWindow;
-import io.tailrace.operations.deadletter.DiscardLog;
 import io.tailrace.operations.subscription.InboxEventLoader;
 import io.tailrace.operations.subscription.InboxRow;
 import io.tailrace.operations.subscription.LastCopies;
@@ -189,13 +191,17 @@ final class InboxReconciler {
         // The database may have lost the inbox row that a discard had cancelled.
         DiscardLog discarded = DiscardLog.read(config, subscription.name());
         try (RawEventScan scan = new RawEventScan(config, subscription)) {
-            UndeliveredEvents undelivered = UndeliveredEvents.read(config, scan);
+            WithheldEvents withheld = WithheldEvents.read(config)
+                    .orElseThrow(() -> new OperationFailedException(
+                            "Cannot tell which events the router has published, because Kafka lacks"
+                                    + " its offsets or its changelog. Start the router, then repeat the command"));
+            scan.leaveOut(withheld.refused());
             Predicate<Event> mayBeRefused = refusalsWithoutLetter();
             long omitted = scan.read(window, events -> {
                 List<Event> delivered = events.stream()
                         .filter(event ->
                                 !subscription.skipsAsHistory(event.content().headers()))
-                        .filter(event -> !undelivered.contains(event))
+                        .filter(event -> !withheld.contains(event.row().rawPartition(), event.placedHeaders()))
                         .filter(event -> !discarded.contains(event.row().id().toString(), event.placedHeaders()))
                         .toList();
                 for (List<Event> batch : UnfinishedRows.batches(delivered, BATCH_ROWS)) {

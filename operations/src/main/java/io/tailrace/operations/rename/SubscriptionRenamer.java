@@ -6,8 +6,8 @@ import io.tailrace.broker.offsets.SubscriptionRecords;
 import io.tailrace.broker.read.CompactedTopicReader;
 import io.tailrace.broker.store.StoredRow;
 import io.tailrace.broker.store.StoredRowPrefix;
+import io.tailrace.broker.subscription.Enrollments;
 import io.tailrace.broker.topic.OperationsTopic;
-import io.tailrace.broker.topic.RecordedDeadLetterPolicies;
 import io.tailrace.broker.topic.RecordedSubscriptions;
 import io.tailrace.broker.topic.TopicCatalog;
 import io.tailrace.broker.topic.TopicDefaults;
@@ -288,6 +288,9 @@ public final class SubscriptionRenamer {
         if (old != null && !all.containsKey(to)) {
             recorded.write(new SubscriptionConfig(to, old.events(), old.from(), old.workers(), old.retry()));
         }
-        new RecordedDeadLetterPolicies(config).copy(from, to);
+        for (TailraceConfig source : config.eachSource()) {
+            Enrollments enrollments = new Enrollments(source);
+            enrollments.read(from).ifPresent(enrollment -> enrollments.write(to, enrollment));
+        }
     }
 }

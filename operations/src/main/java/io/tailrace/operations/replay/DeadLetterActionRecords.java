@@ -2,6 +2,7 @@ package io.tailrace.operations.replay;
 
 import io.tailrace.broker.client.KafkaHeaders;
 import io.tailrace.broker.deadletter.DeadLetterIds;
+import io.tailrace.broker.deadletter.DiscardLog;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
@@ -14,7 +15,6 @@ import io.tailrace.contract.record.RecordKind;
 import io.tailrace.contract.redact.Secrets;
 import io.tailrace.operations.SyncProducer;
 import io.tailrace.operations.deadletter.DeadLetter;
-import io.tailrace.operations.deadletter.DiscardLog;
 import io.tailrace.operations.replay.Replay.OperatorRequest;
 import java.util.Arrays;
 import java.util.List;
@@ -55,7 +55,8 @@ final class DeadLetterActionRecords {
     List<ProducerRecord<byte[], byte[]>> clear(DeadLetter letter, String detail) {
         ProducerRecord<byte[], byte[]> auditRecord =
                 auditRecord(letter, OperationsKey.CLEARED, "cleared (" + detail + ")");
-        KafkaHeaders.toKafka(DiscardLog.headersOf(letter)).forEach(auditRecord.headers()::add);
+        KafkaHeaders.toKafka(DiscardLog.headersOf(letter.rowId(), letter.headers()))
+                .forEach(auditRecord.headers()::add);
         return hasSecrets(letter) && !letter.isFromSubscription()
                 ? List.of(tombstone(letter), auditRecord, scrubRequest(letter))
                 : List.of(tombstone(letter), auditRecord);

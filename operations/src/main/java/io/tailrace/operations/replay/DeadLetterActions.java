@@ -1,12 +1,12 @@
 package io.tailrace.operations.replay;
 
+import io.tailrace.broker.deadletter.DiscardLog;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.operations.OperationFailedException;
 import io.tailrace.operations.deadletter.DeadLetter;
 import io.tailrace.operations.deadletter.DeadLetterFilter;
 import io.tailrace.operations.deadletter.DeadLetterReader;
-import io.tailrace.operations.deadletter.DiscardLog;
 import io.tailrace.operations.replay.DeadLetterTransactions.PlannedWrite;
 import io.tailrace.operations.replay.Replay.ActionReport;
 import io.tailrace.operations.replay.Replay.Completion;

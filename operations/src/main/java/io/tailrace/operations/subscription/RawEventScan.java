@@ -5,6 +5,7 @@ import io.tailrace.broker.read.RawEventFetcher;
 import io.tailrace.broker.read.ScanLimit;
 import io.tailrace.broker.read.ScanResult;
 import io.tailrace.broker.read.TopicScanner;
+import io.tailrace.broker.subscription.RefusedEvents;
 import io.tailrace.broker.topic.PartitionHistory;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
@@ -74,9 +75,9 @@ public final class RawEventScan implements AutoCloseable {
         this.scanner = TopicScanner.strict(config.kafka());
     }
 
-    /** Learns now which events to leave out, instead of at the first read. */
-    public void readRefusals() {
-        refused = RefusedEvents.read(config);
+    /** Sets the events to leave out, which the first read would otherwise look up. */
+    public void leaveOut(RefusedEvents events) {
+        refused = events;
     }
 
     /** Returns the first retained offset of each partition. */
@@ -160,7 +161,8 @@ public final class RawEventScan implements AutoCloseable {
             } else {
                 // If events share an id, the inbox lets only the first run.
                 parseEvent(record, headers)
-                        .filter(event -> !leftOut.contains(event.row(), headers))
+                        .filter(event -> !leftOut.contains(
+                                headers.with(HeaderName.SEQ, event.row().place().text())))
                         .ifPresent(event -> events.putIfAbsent(event.row().id(), event));
             }
         }

@@ -3,7 +3,7 @@ package io.tailrace.operations.subscription;
 import io.tailrace.broker.client.AdminCalls;
 import io.tailrace.broker.client.KafkaClients;
 import io.tailrace.broker.client.KafkaErrors;
-import io.tailrace.broker.topic.RecordedDeadLetterPolicies;
+import io.tailrace.broker.subscription.Enrollments;
 import io.tailrace.broker.topic.RecordedSubscriptions;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.SourceConfig;
@@ -122,7 +122,9 @@ public final class SubscriptionCleaner {
             clearLetters(request);
         }
         new RecordedSubscriptions(config).forget(name);
-        new RecordedDeadLetterPolicies(config).forget(name);
+        Enrollments enrollments = new Enrollments(config);
+        enrollments.forget(name);
+        enrollments.notifyRouters();
         return found;
     }
 

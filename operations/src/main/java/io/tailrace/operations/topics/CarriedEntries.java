@@ -29,7 +29,7 @@ final class CarriedEntries {
                     FORGOTTEN,
                     GENERATION,
                     LOG,
-                    ON_DEAD_LETTER,
+                    ENROLLMENT,
                     PATTERNS,
                     PATTERN_CHANGE,
                     RECONCILED,

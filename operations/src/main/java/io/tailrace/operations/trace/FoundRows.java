@@ -8,10 +8,10 @@ import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.name.RowName;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.PayloadForm;
+import io.tailrace.operations.ExpiryRecord;
 import io.tailrace.operations.OperatorDatabase;
 import io.tailrace.operations.RowState;
 import io.tailrace.operations.deadletter.DeadLetter;
-import io.tailrace.operations.deadletter.DiscardLog;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -103,7 +103,7 @@ final class FoundRows {
     }
 
     /** @param defaultSource for the record of an older release */
-    void addExpiry(DiscardLog.Expiry expiry, String defaultSource) {
+    void addExpiry(ExpiryRecord.Expiry expiry, String defaultSource) {
         RowFacts row = row(
                 expiry.headers().text(HeaderName.CE_SOURCE).orElse(defaultSource),
                 expiry.channel().equals(Topics.COMMANDS) ? Topics.COMMANDS : Topics.EVENTS);

@@ -11,11 +11,11 @@ import io.tailrace.contract.event.StoredEvent;
 import io.tailrace.contract.format.Contracts;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.redact.Secrets;
+import io.tailrace.operations.ExpiryRecord;
 import io.tailrace.operations.RowState;
 import io.tailrace.operations.TimeIds;
 import io.tailrace.operations.deadletter.DeadLetter;
 import io.tailrace.operations.deadletter.DeadLetterFilter;
-import io.tailrace.operations.deadletter.DiscardLog;
 import io.tailrace.operations.replay.DeadLetterAdmin;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -49,7 +49,7 @@ public final class RowLookup implements AutoCloseable {
     private final Map<TopicPartition, Long> routed = new HashMap<>();
     private boolean knowsAllWaiting;
     private @Nullable List<DeadLetter> deadLetters;
-    private @Nullable Map<String, List<DiscardLog.Expiry>> expiries;
+    private @Nullable Map<String, List<ExpiryRecord.Expiry>> expiries;
     private @Nullable TopicSearch search;
 
     RowLookup(
@@ -186,7 +186,7 @@ public final class RowLookup implements AutoCloseable {
             if (!gaps.hasFailed(Gaps.KAFKA)) {
                 gaps.attempt(
                         "the expired dead letters",
-                        () -> expiries = DiscardLog.readExpiries(config, RowTracer.readTimeout(config)));
+                        () -> expiries = ExpiryRecord.readAll(config, RowTracer.readTimeout(config)));
             }
         }
         expiries.getOrDefault(found.id, List.of())

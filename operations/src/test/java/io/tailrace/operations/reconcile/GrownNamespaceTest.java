@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.client.KafkaHeaders;
 import io.tailrace.broker.store.LaneKey;
+import io.tailrace.broker.subscription.WithheldEvents;
 import io.tailrace.broker.topic.PartitionHistory;
 import io.tailrace.broker.topic.PartitionHistory.EarlierCount;
 import io.tailrace.broker.topic.PartitionHistory.StoredCount;
@@ -93,10 +94,11 @@ class GrownNamespaceTest {
     void scansAKeyInOrderAndFindsItsWaitingEvent() throws SQLException {
         List<RawEventScan.Event> events = new ArrayList<>();
         try (RawEventScan scan = new RawEventScan(config, BILLING)) {
-            UndeliveredEvents undelivered = UndeliveredEvents.read(config, scan);
+            WithheldEvents withheld = WithheldEvents.read(config).orElseThrow();
             scan.read(EVER, events::addAll);
 
-            assertThat(events.stream().filter(undelivered::contains))
+            assertThat(events.stream()
+                            .filter(event -> withheld.contains(event.row().rawPartition(), event.placedHeaders())))
                     .map(event -> event.row().place())
                     .containsExactly(PLACES.get(2));
         }

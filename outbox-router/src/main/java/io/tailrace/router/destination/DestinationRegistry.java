@@ -1,12 +1,12 @@
 package io.tailrace.router.destination;
 
 import io.tailrace.broker.client.KafkaErrors;
-import io.tailrace.broker.offsets.GroupOffsetInitializer;
 import io.tailrace.broker.topic.KeyPartitions;
 import io.tailrace.broker.topic.RecordedDestinations;
 import io.tailrace.broker.topic.RecordedDestinations.Destination;
 import io.tailrace.contract.Daemons;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.name.Topics;
 import io.tailrace.router.routing.DestinationStatus;
 import java.time.Duration;
 import java.util.HashMap;
@@ -26,7 +26,7 @@ import org.slf4j.LoggerFactory;
  * Records each destination in the operations topic at its first use, and maps keys to its partitions. Thread-safe.
  *
  * <p>A subscription keeps a key's order only if keys move to added partitions, and never between old ones. That holds
- * when the new count is a multiple of the old. So a topic that a subscription reads is used up to the largest such
+ * when the new count is a multiple of the old. So the subscriptions' stream is used up to the largest such
  * multiple: from 4 partitions to 6 it stays at 4, and to 9 it uses 8. The record lets all routers agree on that count.
  */
 public final class DestinationRegistry implements AutoCloseable {
@@ -165,11 +165,11 @@ public final class DestinationRegistry implements AutoCloseable {
             return new Destination(now.topicId(), count, count);
         }
         int multiple = count - count % before.partitionsInUse();
-        if (multiple == count || !isSubscribed(topic)) {
+        if (multiple == count || !topic.equals(config.topicNames().subscriptionStream())) {
             return new Destination(now.topicId(), count, count);
         }
         LOG.warn(
-                "Destination {} has {} partitions, of which only {} get events: a subscription reads it, and a count"
+                "Topic {} has {} partitions, of which only {} get events: subscriptions read it, and a count"
                         + " that is no multiple of the previous one would reorder its keys. To use all, run"
                         + " kafka-topics.sh --bootstrap-server {} --alter --topic {} --partitions {}",
                 topic,
@@ -184,6 +184,7 @@ public final class DestinationRegistry implements AutoCloseable {
     /** Only the router that records the change logs it. */
     private static void warnOfAddedPartitions(String topic, @Nullable Destination before, Destination now) {
         if (before != null
+                && !Topics.isPrivate(topic)
                 && before.topicId().equals(now.topicId())
                 && now.partitionsInUse() > before.partitionsInUse()) {
             LOG.warn(
@@ -194,12 +195,5 @@ public final class DestinationRegistry implements AutoCloseable {
                     now.partitionsInUse(),
                     before.partitionsInUse());
         }
-    }
-
-    /** Includes subscriptions that only an application's configuration has. */
-    private boolean isSubscribed(String topic) {
-        return !GroupOffsetInitializer.groupsReading(
-                        topic, config.kafka(), config.topicNames().operations())
-                .isEmpty();
     }
 }

@@ -145,8 +145,11 @@ final class EventAttempts extends LaneFlow {
     }
 
     private Attempt publish(LaneKey lane, LaneRow row, DecodedRecord event, RoutingDecision.Publish publish, long now) {
-        List<OutgoingRecord> records = new ArrayList<>(publish.records().size() + 2);
+        List<OutgoingRecord> records = new ArrayList<>(publish.records().size() + 3);
         records.addAll(publish.records());
+        if (publish.addressed() != null) {
+            records.add(publish.addressed());
+        }
         if (publish.audited()) {
             records.add(task.policies.redactor().auditCopy(event, publish.records()));
         }

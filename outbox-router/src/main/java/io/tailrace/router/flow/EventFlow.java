@@ -2,6 +2,7 @@ package io.tailrace.router.flow;
 
 import io.tailrace.broker.store.LaneKey;
 import io.tailrace.broker.store.RawRecord;
+import io.tailrace.contract.header.Addresses;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.record.ControlAction;
 import io.tailrace.contract.record.RecordKind;
@@ -29,6 +30,8 @@ final class EventFlow {
         this.task = task;
         this.lateReplays = new LateReplayTracker(task.history);
         this.attempts = new EventAttempts(task, lateReplays);
+        // The task's previous owner may have read a notice.
+        task.decider.subscribers().onChange();
     }
 
     Plan onRawRecord(RawRecord record) {
@@ -41,6 +44,9 @@ final class EventFlow {
 
     /** Plans a record of the retry topic: a replay or an operator's action. The router's own notices are ignored. */
     Plan onRetryRecord(RawRecord record) {
+        if (Addresses.isNotice(record.headers())) {
+            return Plan.NONE.then(task.decider.subscribers()::onChange);
+        }
         if (record.is(RecordKind.WAITING) || record.is(RecordKind.DONE)) {
             return Plan.NONE;
         }

@@ -105,6 +105,7 @@ public final class RecordRedactor {
     /** Only proves the delivery. The sender's secrets are unknown here, so payload and custom headers are left out. */
     private OutgoingRecord auditCopyOfReceived(DecodedRecord event, OutgoingRecord delivered) {
         Headers.Builder headers = delivered.headers().onlyKnown().toBuilder()
+                .remove(HeaderName.ADDRESSES)
                 .add(
                         Received.HEADER,
                         Bytes.utf8(delivered.headers().text(Received.HEADER).orElseThrow()))

@@ -53,6 +53,16 @@ public final class RouterRecords {
         return new OutgoingRecord(topic, key, record.value(), headers);
     }
 
+    /** Builds the record for the subscriptions' stream, which has the inserted payload and the raw record's key. */
+    public static OutgoingRecord addressedEvent(DecodedRecord event, String stream, String addresses) {
+        RawRecord record = event.record();
+        Headers headers = record.headers().forDestination().toBuilder()
+                .put(SEQ, event.seq().text())
+                .put(HeaderName.ADDRESSES, addresses)
+                .build();
+        return new OutgoingRecord(stream, record.key(), record.value(), headers);
+    }
+
     /** Builds the record for a verbatim event. The producer unwraps it, and identifies a rejected row by these headers. */
     public static OutgoingRecord verbatimEvent(DecodedRecord event, String topic) {
         OutgoingRecord routed = routedEvent(event, topic, null);

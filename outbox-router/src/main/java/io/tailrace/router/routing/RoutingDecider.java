@@ -1,6 +1,5 @@
 package io.tailrace.router.routing;
 
-import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.header.KeyPurpose;
@@ -30,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Decides whether an event is published, waits for its destination, is retried or becomes a dead letter. The result
- * depends only on the arguments, the routes, the contracts and the destinations' state. Thread-safe.
+ * depends only on the arguments, the routes, the contracts, the subscribers and the destinations' state. Thread-safe.
  */
 public final class RoutingDecider {
 
@@ -45,7 +44,7 @@ public final class RoutingDecider {
     private final Supplier<RoutingTable> routes;
     private final DestinationLookup destinations;
     private final ContractCheck contracts;
-    private final Supplier<List<SubscriptionConfig>> subscriptions;
+    private final Subscribers subscribers;
 
     /** Creates a decider without contracts. */
     public RoutingDecider(Supplier<RoutingTable> routes, DestinationLookup destinations) {
@@ -54,19 +53,22 @@ public final class RoutingDecider {
 
     /** @param routes read once per decision, so that no decision mixes old and new routes */
     public RoutingDecider(Supplier<RoutingTable> routes, DestinationLookup destinations, ContractCheck contracts) {
-        this(routes, destinations, contracts, List::of);
+        this(routes, destinations, contracts, Subscribers.NONE);
     }
 
-    /** @param subscriptions asked only for a dead letter that its route lets continue, because that may read Kafka */
     public RoutingDecider(
             Supplier<RoutingTable> routes,
             DestinationLookup destinations,
             ContractCheck contracts,
-            Supplier<List<SubscriptionConfig>> subscriptions) {
-        this.subscriptions = subscriptions;
+            Subscribers subscribers) {
+        this.subscribers = subscribers;
         this.contracts = contracts;
         this.routes = routes;
         this.destinations = destinations;
+    }
+
+    public Subscribers subscribers() {
+        return subscribers;
     }
 
     /**
@@ -99,7 +101,7 @@ public final class RoutingDecider {
 
     /** A received event goes to the private topic as it is, or becomes a dead letter. */
     private RoutingDecision decideReceived(DecodedRecord event, Received mark, AttemptContext context) {
-        Route route = context.routes().received();
+        Route route = context.routes().received(subscribers.areAllEnrolled());
         RowName.Verdict verdict = RowName.event(event.name());
         Optional<RowName> name = verdict.name();
         if (name.isEmpty()) {
@@ -108,13 +110,41 @@ public final class RoutingDecider {
                     "inbound %s cannot read the record in %s: %s".formatted(mark.inbound(), mark.position(), cause);
             return retryOrDeadLetter(Reason.NAME_INVALID, problem, route.retry(), context);
         }
-        if (name.get().version(event.declaredVersion()).isEmpty()) {
+        OptionalInt version = name.get().version(event.declaredVersion());
+        if (version.isEmpty()) {
             return versionMismatch(event, context);
         }
         String topic = route.topics().get(0);
-        OutgoingRecord record =
-                RouterRecords.routedEvent(event, topic, event.record().key());
-        return preflight(List.of(new Target(record, destinations.of(topic))), route, context);
+        OutgoingRecord addressed = addressed(event, name.get(), version.getAsInt(), context);
+        boolean isOnlyCopy = addressed != null && addressed.topic().equals(topic);
+        OutgoingRecord record = addressed != null && isOnlyCopy
+                ? addressed
+                : RouterRecords.routedEvent(event, topic, event.record().key());
+        RoutingDecision decision = preflight(List.of(new Target(record, destinations.of(topic))), route, context);
+        return withCopy(decision, isOnlyCopy ? null : addressed, route, context);
+    }
+
+    /** Returns the event's record for the subscriptions' stream; null if no subscription takes the event. */
+    private @Nullable OutgoingRecord addressed(DecodedRecord event, RowName name, int version, AttemptContext context) {
+        String addresses = subscribers.addressesOf(event, name, version);
+        return addresses.isEmpty()
+                ? null
+                : RouterRecords.addressedEvent(event, context.routes().subscriptionStream(), addresses);
+    }
+
+    /** The stream is checked as a further destination is, but no contract's encoding applies to it. */
+    private RoutingDecision withCopy(
+            RoutingDecision decision, @Nullable OutgoingRecord addressed, Route route, AttemptContext context) {
+        if (addressed == null) {
+            return decision;
+        }
+        // Looked up first, so that the stream is checked together with a new destination.
+        Target stream = new Target(addressed, destinations.of(addressed.topic()));
+        if (!(decision instanceof Publish publish)) {
+            return decision;
+        }
+        RoutingDecision copy = preflight(List.of(stream), route, context);
+        return copy instanceof Publish ? new Publish(publish.records(), addressed, publish.audited()) : copy;
     }
 
     private static RoutingDecision versionMismatch(DecodedRecord event, AttemptContext context) {
@@ -166,10 +196,7 @@ public final class RoutingDecider {
                 .orElse(1);
         boolean asksForOrder = KeyPurpose.eventAsksForOrder(event);
         return routes.get().onDeadLetter(name, version).stopsKey(asksForOrder)
-                || (name.isPresent()
-                        && subscriptions.get().stream()
-                                .anyMatch(each ->
-                                        each.onDeadLetter().stopsKey(asksForOrder) && each.takes(name.get(), version)));
+                || (name.isPresent() && subscribers.stopsKey(event, name.get(), version, asksForOrder));
     }
 
     /** Whether there is evidence that the registry wants fields of this event encrypted, which no dead letter may show. */
@@ -190,7 +217,8 @@ public final class RoutingDecider {
     /** Returns the event's destination topics under the current routes, separated by commas; empty if it has no route. */
     public Optional<String> destinationOf(Headers event) {
         if (Received.of(event).isPresent()) {
-            return Optional.of(routes.get().received().topics().get(0));
+            return Optional.of(
+                    routes.get().received(subscribers.areAllEnrolled()).topics().get(0));
         }
         return RowName.event(event.text(HeaderName.CE_TYPE).orElse(""))
                 .name()
@@ -211,10 +239,11 @@ public final class RoutingDecider {
         Optional<Route> route = routes.resolve(name, version.getAsInt());
         if (route.isPresent()) {
             List<Target> targets = targetsOf(event, route.get());
-            return contracts.concerns(name, route.get().topics())
+            RoutingDecision decision = contracts.concerns(name, route.get().topics())
                     ? findObstacle(targets, route.get(), context)
                             .orElseGet(() -> applyContract(name, version.getAsInt(), targets, route.get(), context))
                     : preflight(targets, route.get(), context);
+            return withCopy(decision, addressed(event, name, version.getAsInt(), context), route.get(), context);
         }
         RetryPolicy policy = routes.retry(name, version.getAsInt());
         return retryOrDeadLetter(Reason.NO_ROUTE, "no route matches '%s'".formatted(event.name()), policy, context);
@@ -298,7 +327,7 @@ public final class RoutingDecider {
             }
             records.add(target.record());
         }
-        return new Publish(records, route.audited());
+        return new Publish(records, null, route.audited());
     }
 
     /** Returns the broker's earlier rejection of one of the event's records, including its copy on the audit feed. */

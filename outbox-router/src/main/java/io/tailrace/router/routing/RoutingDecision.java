@@ -5,6 +5,7 @@ import io.tailrace.contract.record.SchemaWait;
 import io.tailrace.contract.retry.ErrorDetails;
 import io.tailrace.router.output.OutgoingRecord;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** The outcome chosen for an event: publish, wait, retry or dead letter. The caller carries it out. */
 public sealed interface RoutingDecision {
@@ -13,9 +14,12 @@ public sealed interface RoutingDecision {
      * Deliver these records, all in one transaction.
      *
      * @param records at least one
+     * @param addressed the copy for the subscriptions' stream; null if none takes the event, or the stream is its destination
      * @param audited whether the audit feed gets a copy, in the same transaction
      */
-    record Publish(List<OutgoingRecord> records, boolean audited) implements RoutingDecision {
+    record Publish(List<OutgoingRecord> records, @Nullable OutgoingRecord addressed, boolean audited)
+            implements RoutingDecision {
+
         public Publish {
             records = List.copyOf(records);
         }

@@ -42,7 +42,7 @@ public final class RoutingTable {
     private final RetryPolicy retry;
     private final Topics topics;
     private final String auditFeed;
-    private final Route received;
+    private final String subscriptionStream;
     private final List<String> subscriptions;
 
     private RoutingTable(RoutesConfig config, RetryPolicy retry, Topics topics, List<String> subscriptions) {
@@ -51,13 +51,7 @@ public final class RoutingTable {
         this.retry = retry;
         this.topics = topics;
         this.auditFeed = topics.auditFeed();
-        this.received = new Route(
-                List.of(topics.inboundEvents()),
-                PartitionKey.ORDERING_KEY,
-                retry,
-                config.onDeadLetter(),
-                config.audit(),
-                Route.DEFAULT);
+        this.subscriptionStream = topics.subscriptionStream();
         this.subscriptions = List.copyOf(subscriptions);
     }
 
@@ -92,9 +86,23 @@ public final class RoutingTable {
                 : Optional.empty();
     }
 
-    /** Returns the route of every received event. No rule applies to it, so it cannot reach another service. */
-    Route received() {
-        return received;
+    /**
+     * Returns the route of a received event. No rule applies to it, so it cannot reach another service.
+     *
+     * @param areAllEnrolled whether all subscriptions read their stream
+     */
+    Route received(boolean areAllEnrolled) {
+        return new Route(
+                List.of(areAllEnrolled ? subscriptionStream : topics.inboundEvents()),
+                PartitionKey.ORDERING_KEY,
+                retry,
+                config.onDeadLetter(),
+                config.audit(),
+                Route.DEFAULT);
+    }
+
+    String subscriptionStream() {
+        return subscriptionStream;
     }
 
     String auditFeed() {

@@ -8,13 +8,8 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.tailrace.broker.client.ClientSettings;
 import io.tailrace.broker.client.KafkaClients;
-import io.tailrace.broker.topic.HiddenTopicReporter;
-import io.tailrace.broker.topic.TopicView;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.config.RoutesConfig;
-import io.tailrace.contract.config.SubscribedTopics;
-import io.tailrace.contract.name.Namespace;
-import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.retry.RetryPolicy;
 import io.tailrace.router.topology.RouterTestConfigs;
 import io.tailrace.testkit.RealParts;
@@ -78,29 +73,6 @@ class MissingRightsTest {
                             .get()
                             .offset())
                     .isOne();
-        }
-    }
-
-    @Test
-    void logsHiddenSubscriptionTopicOnce(Stack stack) throws Exception {
-        Topics names = new Topics(new Namespace(stack.namespace()));
-        SubscribedTopics wanted = SubscribedTopics.of(
-                List.of("sales.*", "stock.*", "*"),
-                new RoutesConfig(RoutesConfig.Default.CONTEXT, List.of()),
-                names,
-                List.of());
-        try (Admin admin = stack.admin();
-                TopicView view = new TopicView(kafka(stack), Duration.ZERO)) {
-            deny(admin, names.defaultDestination("sales"), AclOperation.DESCRIBE);
-            HiddenTopicReporter hidden = new HiddenTopicReporter();
-            assertThat(logOfTwoRuns(
-                            HiddenTopicReporter.class,
-                            () -> hidden.report(
-                                    kafka(stack),
-                                    "billing",
-                                    view.look(wanted.literalNames()).hidden())))
-                    .containsOnlyOnce("--operation Read --topic " + names.defaultDestination("sales"))
-                    .doesNotContain("stock");
         }
     }
 

@@ -63,7 +63,10 @@ class StopsKeyTest {
                 .map(each -> new SubscriptionConfig("billing", List.of("sales.*")).with(each))
                 .toList();
         return new RoutingDecider(
-                        () -> table, topic -> DestinationStatus.writable(1 << 20, 1), ContractCheck.NONE, () -> all)
+                        () -> table,
+                        topic -> DestinationStatus.writable(1 << 20, 1),
+                        ContractCheck.NONE,
+                        new Subscribers(new Namespace("shop"), all, () -> Subscribers.Recorded.NONE))
                 .stopsKey(event);
     }
 

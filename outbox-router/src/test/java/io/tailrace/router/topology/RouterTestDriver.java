@@ -25,6 +25,7 @@ import io.tailrace.router.routing.DestinationStatus;
 import io.tailrace.router.routing.ReloadableRoutes;
 import io.tailrace.router.routing.RoutingDecider;
 import io.tailrace.router.routing.RoutingTable;
+import io.tailrace.router.routing.Subscribers;
 import io.tailrace.router.streams.StreamsSettings;
 import io.tailrace.testkit.MutableClock;
 import java.io.IOException;
@@ -77,6 +78,9 @@ public final class RouterTestDriver implements AutoCloseable {
     boolean canDispatch = true;
 
     final SimpleMeterRegistry registry = new SimpleMeterRegistry();
+
+    /** What the router finds when it next reads the enrollments. */
+    Subscribers.Recorded enrollments = Subscribers.Recorded.NONE;
 
     private final Path stateDirectory = createTempDirectory();
     private final TopologyTestDriver driver;
@@ -168,7 +172,11 @@ public final class RouterTestDriver implements AutoCloseable {
             throw new IllegalArgumentException(problems.toString());
         }
         SubscriptionConfig ledger = new SubscriptionConfig("ledger", List.of("ledger.*")).with(OnDeadLetter.HALT_KEY);
-        RoutingDecider decider = new RoutingDecider(liveRoutes, this::destination, contracts, () -> List.of(ledger));
+        RoutingDecider decider = new RoutingDecider(
+                liveRoutes,
+                this::destination,
+                contracts,
+                new Subscribers(topics.namespace(), List.of(ledger), () -> enrollments));
         RouterMetrics metrics = new RouterMetrics(registry, clock);
         boolean scrubs = redact.scrub() == RedactConfig.Scrub.ON_DONE;
         RecordRedactor redaction = new RecordRedactor(redact.secrets(), topics, MAX_BYTES, scrubs, SUBSCRIPTIONS);

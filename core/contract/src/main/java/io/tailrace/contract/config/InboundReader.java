@@ -71,7 +71,7 @@ final class InboundReader {
         }
         String key = ConfigKeys.INBOUND_TOPICS.name();
         for (String topic : entry.topics()) {
-            if (topics.isReserved(topic, subscriptions) || Topics.isInboundEvents(topic)) {
+            if (topics.isReserved(topic, subscriptions) || Topics.isPrivate(topic)) {
                 section.report(
                         key,
                         "names the internal topic %s; name a topic to which the sender publishes".formatted(topic));

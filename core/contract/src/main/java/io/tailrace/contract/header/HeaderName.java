@@ -49,6 +49,8 @@ public enum HeaderName {
     CONTROL("tailrace-control"),
     /** The subscription to which a control record applies. */
     SUBSCRIPTION("tailrace-subscription"),
+    /** In the stream of the subscriptions: the {@link Addresses} of those that take the event. */
+    ADDRESSES("tailrace-addresses"),
     /** Attempts used so far. */
     ATTEMPT("tailrace-attempt"),
     /** The earliest time to run, in epoch milliseconds. Lets the executor detect an early dispatch. */

@@ -33,7 +33,7 @@ public enum OperationsKey {
     PARTITION_COUNT("partition-count", Count.BOUNDED),
     /** A partition count that the namespace has had before it grew. */
     EARLIER_PARTITION_COUNT("partition-count/", Count.BOUNDED),
-    /** When a subscription gained or lost an event pattern. The subscription follows the prefix. */
+    /** When a subscription gained an event pattern before it had an enrollment. The subscription follows the prefix. */
     PATTERN_CHANGE("pattern/", Count.BOUNDED),
     /** The generation of a topic up to which a source's lost rows were restored. */
     RECONCILED("reconciled/", Count.BOUNDED),
@@ -43,8 +43,8 @@ public enum OperationsKey {
     SCHEMA("schema/", Count.BOUNDED),
     /** A subscription that an executor has run. */
     SUBSCRIPTION("subscription/", Count.BOUNDED),
-    /** A subscription's {@code on-dead-letter}, which also applies to the router's dead letters of its events. */
-    ON_DEAD_LETTER("on-dead-letter/", Count.BOUNDED),
+    /** Which events the routers address to a subscription. Its name and its source follow the prefix. */
+    ENROLLMENT("enrollment/", Count.BOUNDED),
     /** The unsafe topic settings that a source's upkeep has found. */
     TOPIC_RISKS("topic-risks/", Count.BOUNDED),
     /** The state of a source's verification. The source follows the prefix. */

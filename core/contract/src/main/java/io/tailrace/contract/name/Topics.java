@@ -24,6 +24,7 @@ public record Topics(Namespace namespace) {
     public static final String SUBSCRIPTION_NAME_RULE =
             "use 1 to 60 of a-z, 0-9, '_' and '-', starting with a letter; raw, events, commands and audit are reserved";
 
+    private static final String SUBSCRIPTION_STREAM = "subscription-stream";
     private static final String INBOUND_EVENTS = "inbound-events";
 
     private static final Set<String> RESERVED_NAMES = Set.of("raw", EVENTS, COMMANDS, "audit");
@@ -80,17 +81,23 @@ public record Topics(Namespace namespace) {
         return prefixed("audit-feed");
     }
 
+    /** The private topic from which subscriptions read their events, keyed by ordering key. */
+    public String subscriptionStream() {
+        return prefixed(SUBSCRIPTION_STREAM);
+    }
+
     /**
-     * The private topic of the events that were received from other services. Subscriptions read it like a destination,
-     * so it is not {@linkplain #isReserved reserved}.
+     * The destination of received events while some subscription still reads the destinations. Afterwards those events go
+     * only to the {@link #subscriptionStream}.
      */
     public String inboundEvents() {
         return prefixed(INBOUND_EVENTS);
     }
 
-    /** Whether the topic has the name of {@link #inboundEvents} in some namespace. */
-    public static boolean isInboundEvents(String topic) {
-        return topic.endsWith("." + INBOUND_EVENTS) && topic.indexOf('.') == topic.lastIndexOf('.');
+    /** Whether the topic is the {@link #subscriptionStream} or {@link #inboundEvents} of some namespace. */
+    public static boolean isPrivate(String topic) {
+        return Set.of(SUBSCRIPTION_STREAM, INBOUND_EVENTS).contains(topic.substring(topic.indexOf('.') + 1))
+                && topic.contains(".");
     }
 
     /** The topic that records operator actions and which consumer groups have started. */
@@ -122,7 +129,7 @@ public record Topics(Namespace namespace) {
     public boolean isReserved(String topic, List<String> subscriptions) {
         boolean isBrokerTopic = topic.startsWith("__");
         boolean isStreamsTopic = topic.startsWith(namespace.routerApplicationId() + "-");
-        if (isBrokerTopic || isStreamsTopic) {
+        if (isBrokerTopic || isStreamsTopic || topic.equals(subscriptionStream())) {
             return true;
         }
         if (Set.of(rawEvents(), rawCommands(), commands(), auditFeed(), operations(), history(), positions())

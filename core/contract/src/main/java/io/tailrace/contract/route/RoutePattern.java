@@ -73,6 +73,26 @@ public record RoutePattern(String text) {
                 || (isPrefix() && other.startsWith(text.substring(0, text.length() - 1)));
     }
 
+    /** Whether the patterns {@code wide} match every event that the patterns {@code narrow} match. */
+    public static boolean covers(List<String> wide, List<String> narrow) {
+        return narrow.stream()
+                .allMatch(pattern -> wide.stream().anyMatch(each -> new RoutePattern(each).covers(pattern)));
+    }
+
+    /** Whether some event matches both patterns. That is so only if one covers the other. */
+    public boolean overlaps(String other) {
+        return covers(other) || new RoutePattern(other).covers(text);
+    }
+
+    private boolean covers(String narrow) {
+        // An unversioned name matches all its versions.
+        return includes(narrow)
+                || new RoutePattern(narrow)
+                        .exactName()
+                        .filter(name -> name.unversioned().equals(text))
+                        .isPresent();
+    }
+
     private boolean isPrefix() {
         return text.endsWith(WILDCARD_SUFFIX);
     }

@@ -47,6 +47,12 @@ public record OffsetCheckpoint(TailraceConfig config, String group) {
     /** The end offsets at the last restore. Records before them may have been processed already. */
     private static final String REREAD_KEY = "reread";
 
+    /**
+     * Stands for a partition's number in the routers' checkpoint while a subscription is enrolled. A router that writes
+     * no stream fails on it with this text, at its start and before it takes over a partition.
+     */
+    private static final String BAR = "upgrade-this-router-because-the-subscriptions-need-their-stream";
+
     /** Short, because this call delays shutdown while Kafka is unreachable. */
     private static final int DESCRIBE_TIMEOUT_MS = 2_000;
 
@@ -257,13 +263,36 @@ public record OffsetCheckpoint(TailraceConfig config, String group) {
                 Integer.toString(partition.partition()),
                 Long.toString(offset.offset()),
                 offset.metadata().replaceAll("\\R", ""))));
-        return String.join("\n", lines);
+        return withBar(String.join("\n", lines));
+    }
+
+    /** Keeps out the routers that write no stream. Call it for the routers' group, once a subscription is enrolled. */
+    public void barOlderRouters() {
+        String offsets = readStored().getOrDefault(OFFSETS_KEY, "");
+        if (!offsets.isEmpty() && !offsets.contains(BAR)) {
+            new OperationsTopic(config).write(keyPrefix(), Map.of(OFFSETS_KEY, withBar(offsets)));
+        }
+    }
+
+    private String withBar(String offsets) {
+        boolean isNeeded = isRouter()
+                && new OperationsTopic(config)
+                        .read(OperationsKey.ENROLLMENT.prefix()).values().stream()
+                                .anyMatch(enrollment -> !enrollment.isEmpty());
+        // A line counts only if its topic exists.
+        return offsets.lines()
+                .filter(line -> isNeeded && line.startsWith(config.topicNames().rawEvents() + " "))
+                .findFirst()
+                .map(line -> line.split(" ", 3))
+                .map(words -> offsets + "\n" + String.join(" ", words[0], words[1], BAR, "0", ""))
+                .orElse(offsets);
     }
 
     private Map<TopicPartition, OffsetAndMetadata> parse(Admin admin, @Nullable String text) {
         List<String[]> rows = Stream.ofNullable(text)
                 .flatMap(String::lines)
                 .map(line -> line.split(" ", 5))
+                .filter(row -> !row[2].equals(BAR))
                 .toList();
         Map<String, String> ids = topicIds(admin, rows.stream().map(row -> row[0]));
         Map<TopicPartition, OffsetAndMetadata> offsets = new HashMap<>();

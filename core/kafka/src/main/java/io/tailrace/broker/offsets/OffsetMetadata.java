@@ -37,7 +37,7 @@ public record OffsetMetadata(boolean owned, long offset, long readUpTo, List<Lon
 
     private static final String FREE = "1f";
 
-    /** Precedes each tag after the encoded progress: a subscription's patterns, and last a hash of the topic id. */
+    /** Precedes each tag after the encoded progress. The last is a hash of the topic id. */
     public static final String TOPIC_TAG = "@";
 
     /** Not a character of Base64, so a release that knows no {@link FlowProgress} takes only the offset. */

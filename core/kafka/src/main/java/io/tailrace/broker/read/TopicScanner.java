@@ -215,29 +215,6 @@ public final class TopicScanner implements AutoCloseable {
         }
     }
 
-    /**
-     * Reads on from where the last call ended, for a caller that moves forward in small steps. It seeks only if a range
-     * begins before that position, or more than {@code maxGap} offsets after it, because a seek discards what the
-     * consumer has fetched ahead. The reader therefore also gets records before and after the ranges.
-     */
-    public ScanResult readOn(
-            Map<TopicPartition, Long> from,
-            Map<TopicPartition, Long> ends,
-            long maxGap,
-            ScanLimit limit,
-            Predicate<TopicPartition> isDone,
-            Consumer<ConsumerRecord<byte[], byte[]>> reader) {
-        Set<TopicPartition> begun = Set.copyOf(consumer.assignment());
-        assignAlso(from.keySet());
-        from.forEach((partition, offset) -> {
-            long gap = begun.contains(partition) ? offset - consumer.position(partition) : -1;
-            if (gap < 0 || gap > maxGap) {
-                consumer.seek(partition, offset);
-            }
-        });
-        return pollFromPositions(ends, limit, isDone, records -> records.forEach(reader));
-    }
-
     private <E extends Exception> ScanResult poll(
             Map<TopicPartition, Long> from,
             Map<TopicPartition, Long> ends,
@@ -247,12 +224,6 @@ public final class TopicScanner implements AutoCloseable {
             throws E {
         consumer.assign(from.keySet());
         from.forEach(consumer::seek);
-        return pollFromPositions(ends, limit, isDone, reader);
-    }
-
-    private <E extends Exception> ScanResult pollFromPositions(
-            Map<TopicPartition, Long> ends, ScanLimit limit, Predicate<TopicPartition> isDone, BatchReader<E> reader)
-            throws E {
         Map<TopicPartition, Long> unread = new HashMap<>();
         Set<TopicPartition> open = new HashSet<>(ends.keySet());
         boolean hasRecords = true;

@@ -87,20 +87,28 @@ public record TopicCatalog(Topics topics, TopicsConfig config, int destinationPa
     }
 
     /**
-     * Returns the spec for creating a destination or the audit feed. Do not verify against it: the topic's owner chooses the partition
+     * Returns the spec for creating a destination, the subscriptions' stream or the audit feed. Do not verify against it: the topic's owner chooses the partition
      * count.
      */
     public TopicSpec destination(String topic) {
-        return topic.equals(topics.auditFeed())
-                ? auditFeed()
-                : new TopicSpec(
-                        topic,
-                        destinationPartitions,
-                        config.replication(),
-                        config.minInsyncReplicas(),
-                        Cleanup.DELETE,
-                        config.rawRetention().toMillis(),
-                        config.maxMessageBytes());
+        if (topic.equals(topics.auditFeed())) {
+            return auditFeed();
+        }
+        return new TopicSpec(
+                topic,
+                destinationPartitions,
+                config.replication(),
+                config.minInsyncReplicas(),
+                Cleanup.DELETE,
+                config.rawRetention().toMillis(),
+                topic.equals(topics.subscriptionStream()) ? config.maxCarriedBytes() : config.maxMessageBytes());
+    }
+
+    /** The subscriptions' stream, which has at least so many partitions. */
+    public TopicSpec subscriptionStream(int partitions) {
+        return new TopicCatalog(topics, config, partitions)
+                .destination(topics.subscriptionStream())
+                .allowingMorePartitions();
     }
 
     /** The topic of captured outbox rows. */

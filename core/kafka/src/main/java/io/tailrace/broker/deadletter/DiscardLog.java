@@ -1,7 +1,6 @@
-package io.tailrace.operations.deadletter;
+package io.tailrace.broker.deadletter;
 
 import io.tailrace.broker.client.KafkaHeaders;
-import io.tailrace.broker.deadletter.DeadLetterIds;
 import io.tailrace.broker.read.CompactedTopicReader;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
@@ -9,14 +8,8 @@ import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.name.OperationsKey;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Reason;
-import io.tailrace.operations.ExpiryRecord;
 import java.time.Duration;
-import java.time.Instant;
-import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.HashSet;
-import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
@@ -56,27 +49,9 @@ public final class DiscardLog {
         return rowIds.contains(rowId) || letterIds.contains(DeadLetterIds.of(channel, rowId, headers));
     }
 
-    /** @param headers those of {@link #headersOf}, or none in the record of an older release */
-    public record Expiry(String channel, Headers headers, Instant at) {}
-
-    /** Returns the dead letters of all channels that have expired, by row id. */
-    public static Map<String, List<Expiry>> readExpiries(TailraceConfig config, Duration timeout) {
-        Map<String, List<Expiry>> expiries = new HashMap<>();
-        new CompactedTopicReader(config.kafka(), config.topicNames().operations())
-                .scan(partition -> true, timeout, record -> {
-                    if (ExpiryRecord.matches(record)) {
-                        String[] key = Bytes.of(record.key()).utf8().split("/", -1);
-                        Headers headers = KafkaHeaders.fromKafka(record.headers());
-                        expiries.computeIfAbsent(DeadLetterIds.rowId(key[2]), any -> new ArrayList<>())
-                                .add(new Expiry(key[1], headers, Instant.ofEpochMilli(record.timestamp())));
-                    }
-                });
-        return expiries;
-    }
-
     /** The headers of a dead letter's record. */
-    public static Headers headersOf(DeadLetter letter) {
-        return DeadLetterIds.identityHeaders(letter.headers()).with(HeaderName.CE_ID, letter.rowId());
+    public static Headers headersOf(String rowId, Headers letter) {
+        return DeadLetterIds.identityHeaders(letter).with(HeaderName.CE_ID, rowId);
     }
 
     private void add(ConsumerRecord<byte[], byte[]> record) {

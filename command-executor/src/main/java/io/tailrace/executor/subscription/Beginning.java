@@ -1,0 +1,158 @@
+package io.tailrace.executor.subscription;
+
+import io.tailrace.broker.client.AdminCalls;
+import io.tailrace.broker.subscription.CatchUp;
+import io.tailrace.broker.subscription.Enrollment;
+import io.tailrace.broker.subscription.Enrollment.Span;
+import io.tailrace.broker.subscription.Enrollments;
+import io.tailrace.broker.topic.TopicCatalog;
+import io.tailrace.broker.topic.TopicProvisioner;
+import io.tailrace.contract.config.RetentionConfig;
+import io.tailrace.contract.config.SubscriptionConfig;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.executor.consumer.SubscriptionOffsets;
+import java.time.Clock;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.IntStream;
+import org.apache.kafka.clients.admin.OffsetSpec;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.IsolationLevel;
+import org.apache.kafka.common.TopicPartition;
+
+/**
+ * The steps that lead a subscription to its stream. Each step's result is stored before the next begins, and no executor
+ * reads on the strength of a step that is not stored. So a step can be repeated after a crash. Stateless.
+ *
+ * <pre>
+ * step                      stores                                      the subscription then reads
+ * 1 {@link #enrollment}     its patterns, and the stream's present ends  nothing, until the routers have confirmed
+ * 2 {@link #plan}           the ranges of the earlier events             those ranges
+ * 3 {@link #finish}         no catch-up                                  the stream, from the ends of step 1
+ * </pre>
+ */
+public record Beginning(SubscriptionOffsets offsets, SubscriptionConfig subscription, Clock clock) {
+
+    /** Whether the subscription has run without an enrollment. */
+    public boolean hasReadDestinations() {
+        return offsets.initializer().hasStarted(config().topicNames().redelivery(subscription.name()))
+                && !offsets.initializer().hasStarted(stream())
+                && !new Enrollments(config()).isForgotten(subscription.name());
+    }
+
+    /** Returns the enrollment of a subscription that {@link #hasReadDestinations}. */
+    public Enrollment afterDestinations() {
+        UnreadDestinations unread = new UnreadDestinations(offsets, subscription);
+        return enrollment(CatchUp.Origin.DESTINATIONS, unread.patterns(), unread.widestTopic());
+    }
+
+    /** Returns the enrollment of a subscription that only the database knows. */
+    public Enrollment afterLoss(Map<String, Span> stored) {
+        return enrollment(CatchUp.Origin.RAW_AGAIN, stored, 0);
+    }
+
+    public Enrollment asNew() {
+        boolean fromEarliest = subscription.from() == SubscriptionConfig.From.EARLIEST;
+        Map<String, Span> spans = new HashMap<>();
+        subscription
+                .events()
+                .forEach(pattern -> spans.put(pattern, new Span(Optional.empty(), fromEarliest, Optional.empty())));
+        return enrollment(fromEarliest ? CatchUp.Origin.RAW : CatchUp.Origin.NONE, spans, 0);
+    }
+
+    /** @param partitions of a new stream, if that is more than a destination gets */
+    private Enrollment enrollment(CatchUp.Origin origin, Map<String, Span> spans, int partitions) {
+        TopicCatalog catalog = new TopicCatalog(config());
+        TopicProvisioner provisioner = new TopicProvisioner(
+                offsets.admin(),
+                config().kafka().bootstrapServers(),
+                config().topics().autoCreate());
+        boolean exists = !provisioner.topicIds(List.of(stream())).isEmpty();
+        provisioner.ensure(List.of(
+                catalog.subscriptionStream(exists ? 1 : Math.max(partitions, catalog.destinationPartitions()))));
+        String id = provisioner.awaitTopicIds(List.of(stream())).getOrDefault(stream(), "");
+        Map<TopicPartition, Long> ends = AdminCalls.listOffsets(
+                offsets.admin(),
+                AdminCalls.listPartitions(offsets.admin(), List.of(stream())),
+                OffsetSpec.latest(),
+                IsolationLevel.READ_COMMITTED);
+        List<Long> start = IntStream.range(0, ends.size())
+                .mapToObj(partition -> ends.getOrDefault(new TopicPartition(stream(), partition), 0L))
+                .toList();
+        List<String> patterns = spans.keySet().stream().sorted().toList();
+        return new Enrollment(
+                subscription.name(),
+                subscription.onDeadLetter(),
+                spans,
+                patterns,
+                false,
+                Optional.of(new CatchUp(origin, patterns, id, start, Optional.empty())));
+    }
+
+    /** Adds the ranges of the catch-up, if it has none yet. Call it once the routers have confirmed the enrollment. */
+    public Enrollment plan(Enrollment enrollment) {
+        return enrollment.with(enrollment
+                .catchUp()
+                .map(catchUp -> catchUp.ranges().isPresent() ? catchUp : catchUp.with(ranges(enrollment, catchUp))));
+    }
+
+    private List<CatchUp.Range> ranges(Enrollment enrollment, CatchUp catchUp) {
+        Optional<Instant> begun = enrollment.spans().values().stream()
+                .map(span -> span.fromEarliest() ? Instant.EPOCH : span.since().orElse(Instant.EPOCH))
+                .min(Comparator.naturalOrder());
+        RetentionConfig retention = config().retention();
+        long deduplicated = retention.inbox().isZero()
+                ? 0
+                : retention.oldestDeduplicated(clock.instant()).toEpochMilli();
+        return switch (catchUp.origin()) {
+            case NONE -> List.of();
+            case RAW -> RawPast.plan(offsets, OffsetSpec.earliest());
+            case RAW_AGAIN ->
+                RawPast.plan(
+                        offsets,
+                        OffsetSpec.forTimestamp(Math.max(
+                                deduplicated, begun.map(Instant::toEpochMilli).orElse(0L))));
+            case DESTINATIONS ->
+                new UnreadDestinations(offsets, subscription)
+                        .plan(catchUp.patterns(), begun, OffsetSpec.forTimestamp(Math.max(0, deduplicated)));
+        };
+    }
+
+    /** Gives the group its first offsets in the stream, and ends the catch-up. Call it once all ranges are finished. */
+    public Enrollment finish(Enrollment enrollment) {
+        enrollment.catchUp().ifPresent(catchUp -> {
+            Map<TopicPartition, OffsetAndMetadata> first = new HashMap<>();
+            streamStart(catchUp).forEach((partition, offset) -> first.put(partition, new OffsetAndMetadata(offset)));
+            offsets.committer().accept(first);
+        });
+        return enrollment.with(Optional.empty());
+    }
+
+    /** Partitions that were added later are left out, because they wait for the others. */
+    Map<TopicPartition, Long> streamStart(CatchUp catchUp) {
+        Map<String, String> ids = new TopicProvisioner(
+                        offsets.admin(), config().kafka().bootstrapServers(), false)
+                .topicIds(List.of(stream()));
+        if (!catchUp.streamId().equals(ids.get(stream()))) {
+            return AdminCalls.listOffsets(
+                    offsets.admin(),
+                    AdminCalls.listPartitions(offsets.admin(), List.of(stream())),
+                    OffsetSpec.earliest());
+        }
+        Map<TopicPartition, Long> start = new HashMap<>();
+        catchUp.streamStart().forEach(offset -> start.put(new TopicPartition(stream(), start.size()), offset));
+        return start;
+    }
+
+    private TailraceConfig config() {
+        return offsets.config();
+    }
+
+    private String stream() {
+        return config().topicNames().subscriptionStream();
+    }
+}

@@ -1,0 +1,96 @@
+package io.tailrace.executor.subscription;
+
+import io.tailrace.broker.client.AdminCalls;
+import io.tailrace.broker.topic.OperationsTopic;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.name.OperationsKey;
+import io.tailrace.contract.route.RoutePattern;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.MemberDescription;
+import org.apache.kafka.common.errors.GroupIdNotFoundException;
+
+/**
+ * Finds out which patterns the running executors of a subscription declare. A member's {@code client.id} ends with a
+ * digest of its patterns, which the operations topic resolves. One thread only.
+ */
+public final class GroupMembers {
+
+    private static final String DIGEST_PREFIX = "-patterns-";
+
+    /** Precedes the digest in a member that reads the stream. */
+    private static final String READS_STREAM = "-stream" + DIGEST_PREFIX;
+
+    /**
+     * What the members have in common with this executor, which need not be one of them.
+     *
+     * @param patterns those of all members, and of this executor
+     * @param hasWider whether a member takes all events of this executor, and more
+     * @param hasOlder whether a member reads the destinations instead of the stream
+     */
+    public record Running(List<String> patterns, boolean hasWider, boolean hasOlder) {}
+
+    private final OperationsTopic operations;
+    private final String group;
+    private final String prefix;
+    private final List<String> own;
+    private final String digest;
+    private final Map<String, String> byDigest = new HashMap<>();
+
+    public GroupMembers(TailraceConfig config, String group, List<String> patterns) {
+        this.operations = new OperationsTopic(config);
+        this.group = group;
+        this.prefix = OperationsKey.PATTERNS.prefix(group);
+        this.own = patterns;
+        this.digest = UUID.nameUUIDFromBytes(String.join("\n", own).getBytes(StandardCharsets.UTF_8))
+                .toString()
+                .substring(0, 8);
+    }
+
+    /** Stores this executor's patterns, and returns the end of its client id. */
+    public String announce() {
+        operations.write(prefix, Map.of(digest, String.join("\n", own)));
+        return READS_STREAM + digest;
+    }
+
+    public Running read(Admin admin) {
+        List<String> all = new ArrayList<>(own);
+        boolean hasWider = false;
+        boolean hasOlder = false;
+        for (String clientId : clientIds(admin)) {
+            List<String> theirs = patternsOf(clientId);
+            all.addAll(theirs);
+            hasWider |= RoutePattern.covers(theirs, own) && !RoutePattern.covers(own, theirs);
+            hasOlder |= !clientId.contains(READS_STREAM);
+        }
+        return new Running(all, hasWider, hasOlder);
+    }
+
+    private List<String> clientIds(Admin admin) {
+        try {
+            return AdminCalls.await(admin.describeConsumerGroups(List.of(group)).all()).values().stream()
+                    .flatMap(described -> described.members().stream())
+                    .map(MemberDescription::clientId)
+                    .toList();
+        } catch (GroupIdNotFoundException e) {
+            return List.of();
+        }
+    }
+
+    /** None if they are unknown. */
+    private List<String> patternsOf(String clientId) {
+        int at = clientId.lastIndexOf(DIGEST_PREFIX);
+        String theirs = at < 0 ? digest : clientId.substring(at + DIGEST_PREFIX.length());
+        if (!theirs.equals(digest) && !byDigest.containsKey(theirs)) {
+            byDigest.putAll(operations.read(prefix));
+        }
+        return theirs.equals(digest)
+                ? own
+                : byDigest.getOrDefault(theirs, "").lines().toList();
+    }
+}
