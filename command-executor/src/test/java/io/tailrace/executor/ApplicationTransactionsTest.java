@@ -120,7 +120,7 @@ class ApplicationTransactionsTest {
     void entitiesCommitWithTheInboxRowOfASubscription(Stack stack) throws Exception {
         try (SessionFactory sessions = sessionFactory();
                 ExecutorFixture fixture = ExecutorFixture.open(stack, PATIENT)) {
-            String topic = stack.createTopic("events.shop", 1);
+            String topic = fixture.createStream();
             fixture.executor(prepareSubscription(fixture), new SimpleMeterRegistry(), eventHandlers(sessions));
             UUID id = UUID.randomUUID();
             fixture.sendEvent(topic, id, "shop.bill", "a", Map.of());

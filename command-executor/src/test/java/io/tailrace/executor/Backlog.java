@@ -95,9 +95,8 @@ final class Backlog implements AutoCloseable {
         this.mode = mode;
         this.shop = ExecutorFixture.open(stack, executor);
         this.table = mode.isEvents() ? "tailrace.delivery" : "tailrace.internal_command";
-        this.topic = mode.isEvents()
-                ? stack.createTopic("events.shop", 1)
-                : shop.config.topicNames().commands();
+        this.topic =
+                mode.isEvents() ? shop.createStream() : shop.config.topicNames().commands();
         this.writer = stack.connect();
         stack.execute(ADD_COLUMNS);
     }

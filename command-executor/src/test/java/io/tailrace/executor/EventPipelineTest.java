@@ -4,16 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import io.tailrace.broker.client.ClientSettings;
-import io.tailrace.broker.client.KafkaClients;
-import io.tailrace.broker.topic.RecordedDestinations;
-import io.tailrace.broker.topic.RecordedDestinations.Destination;
 import io.tailrace.contract.config.ExecutorConfig.MissingHandler;
 import io.tailrace.contract.config.MissingConfig;
-import io.tailrace.contract.config.RouterConfig;
-import io.tailrace.contract.config.RoutesConfig;
-import io.tailrace.contract.config.RoutesConfig.Default;
-import io.tailrace.contract.config.RoutesConfig.Rule;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.SubscriptionConfig.From;
 import io.tailrace.contract.config.TailraceConfig;
@@ -41,11 +33,6 @@ import java.util.UUID;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
-import org.apache.kafka.clients.admin.RecordsToDelete;
-import org.apache.kafka.clients.consumer.ConsumerRecord;
-import org.apache.kafka.clients.producer.KafkaProducer;
-import org.apache.kafka.clients.producer.ProducerRecord;
-import org.apache.kafka.common.TopicPartition;
 import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
@@ -112,19 +99,15 @@ class EventPipelineTest {
         final ExecutorFixture shop;
         final String topic;
         final ConcurrentLinkedQueue<String> seen = new ConcurrentLinkedQueue<>();
-        RouterConfig router;
 
         SubscriptionFixture(Stack stack) throws SQLException {
             this.shop = ExecutorFixture.open(stack);
-            this.topic = stack.createTopic("events.shop", 1);
-            this.router = shop.config.router();
+            this.topic = shop.createStream();
         }
 
         CommandExecutor executor(MissingConfig missing, Handlers.Builder handlers) {
-            TailraceConfig config = shop.config
-                    .with(router)
-                    .subscribing(List.of(new SubscriptionConfig(
-                                    BILLING, List.of("shop.*"), From.EARLIEST, 4, ExecutorTestConfigs.FAST_RETRY)
+            TailraceConfig config = shop.config.subscribing(List.of(
+                    new SubscriptionConfig(BILLING, List.of("shop.*"), From.EARLIEST, 4, ExecutorTestConfigs.FAST_RETRY)
                             .with(missing)));
             CommandExecutor executor = shop.executor(config, new SimpleMeterRegistry(), handlers.build());
             Awaitility.await()
@@ -137,38 +120,6 @@ class EventPipelineTest {
             UUID id = UUID.randomUUID();
             shop.sendEvent(topic, id, name, null, extraHeaders);
             return id;
-        }
-
-        UUID sendTo(String destination, String name) {
-            UUID id = UUID.randomUUID();
-            shop.sendEvent(destination, id, name, null, Map.of());
-            return id;
-        }
-
-        /** Sends a backdated event. The topic must be empty. */
-        UUID sendTo(String destination, String name, Duration ago) throws Exception {
-            UUID id = sendTo(destination, name);
-            ConsumerRecord<byte[], byte[]> now = shop.stack
-                    .reader()
-                    .awaitCount(1, ExecutorFixture.TIMEOUT, destination)
-                    .get(0);
-            try (Admin admin = shop.stack.admin();
-                    KafkaProducer<byte[], byte[]> router =
-                            KafkaClients.producer(ClientSettings.producer(shop.config.kafka()))) {
-                admin.deleteRecords(Map.of(new TopicPartition(destination, 0), RecordsToDelete.beforeOffset(-1)))
-                        .all()
-                        .get();
-                long then = now.timestamp() - ago.toMillis();
-                router.send(new ProducerRecord<>(destination, 0, then, now.key(), now.value(), now.headers()))
-                        .get();
-            }
-            return id;
-        }
-
-        RouterConfig routes(Rule... rules) {
-            return shop.config
-                    .router()
-                    .with(new RoutesConfig(Default.CONTEXT, List.of(rules)), ExecutorTestConfigs.FAST_RETRY);
         }
 
         EventHandler handler(String event) {
@@ -360,57 +311,11 @@ class EventPipelineTest {
             String retry = shop.config.topicNames().retry(BILLING);
             stack.forbidWrites(retry);
             shop.awaitUntil(() -> {
-                billing.sendTo(billing.topic, "shop.moved");
+                billing.send("shop.moved", Map.of());
                 return ExecutorFixture.count(registry, "tailrace.executor.replies.failed", "subscription", BILLING) > 0;
             });
 
             assertThat(shop.repliesTo(shop.sendDue("ship", "o-1"), 1).get(0)).containsEntry("tailrace-kind", "failed");
-        }
-    }
-
-    /** The next listing of all topics is a minute away, so only the router's record can reveal the topic. */
-    @Test
-    @Tag("long")
-    void topicOfAPlaceholderIsFoundThroughItsRecord(Stack stack) throws Exception {
-        try (SubscriptionFixture billing = new SubscriptionFixture(stack)) {
-            billing.router = billing.routes(new Rule("shop.*", stack.namespace() + ".by-name.{name}"));
-            billing.executor(MissingConfig.DEFAULT, Handlers.builder().add(billing.handler("*")));
-
-            String topic = stack.createTopic("by-name.shop.moved", 1);
-            new RecordedDestinations(billing.shop.config).write(Map.of(topic, new Destination("unused", 1, 1)));
-            UUID id = billing.sendTo(topic, "shop.moved");
-
-            Awaitility.await()
-                    .atMost(Duration.ofSeconds(40))
-                    .until(() -> billing.row(id).startsWith("COMPLETED"));
-        }
-    }
-
-    /** Also checks that events remaining in a topic that is no longer routed are handled. */
-    @Test
-    @Tag("long")
-    void changedRoutesAreFollowedWithoutARestart(Stack stack) throws Exception {
-        try (SubscriptionFixture billing = new SubscriptionFixture(stack)) {
-            String orders = stack.createTopic("orders", 1);
-            RouterConfig original = billing.router;
-            billing.router = billing.routes(new Rule("shop.moved", orders));
-            CommandExecutor first =
-                    billing.executor(MissingConfig.DEFAULT, Handlers.builder().add(billing.handler("*")));
-            first.close();
-
-            UUID left = billing.sendTo(orders, "shop.moved");
-            billing.router = original;
-            CommandExecutor second =
-                    billing.executor(MissingConfig.DEFAULT, Handlers.builder().add(billing.handler("*")));
-            billing.await(left, "COMPLETED");
-
-            // Each event is in both topics now. The inbox has forgotten what was handled a month ago.
-            String next = stack.createTopic("next", 1);
-            UUID old = billing.sendTo(next, "shop.moved", Duration.ofDays(29));
-            UUID recent = billing.sendTo(next, "shop.moved");
-            second.reload(billing.routes(new Rule("shop.moved", next).withLegacyTopic(orders)));
-            billing.await(recent, "COMPLETED");
-            assertThat(billing.row(old)).isEqualTo("none");
         }
     }
 

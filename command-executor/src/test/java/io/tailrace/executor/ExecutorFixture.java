@@ -7,6 +7,8 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tailrace.broker.client.ClientSettings;
 import io.tailrace.broker.client.KafkaClients;
 import io.tailrace.broker.client.KafkaHeaders;
+import io.tailrace.broker.subscription.Enrollment;
+import io.tailrace.broker.subscription.Enrollments;
 import io.tailrace.broker.topic.TopicCatalog;
 import io.tailrace.broker.topic.TopicProvisioner;
 import io.tailrace.contract.config.ExecutorConfig;
@@ -16,6 +18,7 @@ import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.RecordKind;
+import io.tailrace.contract.route.OnDeadLetter;
 import io.tailrace.embedded.harness.SqlRunner;
 import io.tailrace.executor.consumer.ExecutorConsumer;
 import io.tailrace.executor.handler.CommandHandler;
@@ -37,6 +40,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.ExecutionException;
 import org.apache.kafka.clients.admin.Admin;
@@ -167,8 +171,25 @@ final class ExecutorFixture implements AutoCloseable {
     }
 
     /** Sends an event to a destination topic. */
+    /** Creates the subscriptions' stream with one partition, which {@code billing} then reads from its start. */
+    String createStream() {
+        String topic = stack.createTopic("subscription-stream", 1);
+        try (Admin admin = stack.admin()) {
+            new TopicProvisioner(admin, stack.bootstrapServers(), true)
+                    .ensure(List.of(new TopicCatalog(config).operations()));
+        }
+        new Enrollments(config)
+                .write(
+                        "billing",
+                        new Enrollment("billing", OnDeadLetter.AUTO, Map.of(), List.of(), true, Optional.empty()));
+        return topic;
+    }
+
     void sendEvent(String topic, UUID id, String name, @Nullable String key, Map<HeaderName, String> extraHeaders) {
         Headers.Builder headers = baseHeaders(id, name, key).put(HeaderName.SEQ, "1:0");
+        if (topic.equals(config.topicNames().subscriptionStream())) {
+            headers.put(HeaderName.ADDRESSES, "billing");
+        }
         extraHeaders.forEach(headers::put);
         write(topic, id, key, headers.build());
     }

@@ -77,7 +77,7 @@ class FailingNeighbourTest {
     @Test
     void subscriptionPausesOnlyTheFailingTenant(Stack stack) throws Exception {
         try (ExecutorFixture shop = ExecutorFixture.open(stack)) {
-            String topic = stack.createTopic("events.shop", 1);
+            String topic = shop.createStream();
             var billing = new SubscriptionConfig(
                     "billing", List.of("shop.*"), SubscriptionConfig.From.EARLIEST, 4, ExecutorTestConfigs.FAST_RETRY);
             EventHandler handler = EventHandler.of(

@@ -105,7 +105,7 @@ class FastPathTest {
 
         FastPathFixture(Stack stack) throws SQLException {
             this.shop = ExecutorFixture.open(stack, ExecutorTestConfigs.withTimeout(Duration.ofMinutes(1)));
-            this.topic = stack.createTopic("events.shop", 1);
+            this.topic = shop.createStream();
             database.setUrl(stack.jdbcUrl());
             TailraceConfig config = shop.config.subscribing(List.of(
                     new SubscriptionConfig(BILLING, List.of("shop.*")), new SubscriptionConfig("other", List.of("*"))));

@@ -76,7 +76,7 @@ class NoisyNeighbourTest {
                 ExecutorConfig.MissingHandler.DEAD,
                 Duration.ofSeconds(5));
         try (ExecutorFixture shop = ExecutorFixture.open(stack, oneWorker)) {
-            String topic = stack.createTopic("events.shop", 1);
+            String topic = shop.createStream();
             CountDownLatch allBusy = new CountDownLatch(workers);
             CommandExecutor executor = shop.executor(
                     shop.config.subscribing(List.of(new SubscriptionConfig(

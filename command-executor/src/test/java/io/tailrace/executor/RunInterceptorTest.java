@@ -45,7 +45,7 @@ class RunInterceptorTest {
     @Test
     void theTransactionBeginsForTheTenantOfTheRow(Stack stack) throws Exception {
         try (ExecutorFixture fixture = ExecutorFixture.open(stack)) {
-            String topic = stack.createTopic("events.shop", 1);
+            String topic = fixture.createStream();
             fixture.executor(
                     subscribed(fixture),
                     new SimpleMeterRegistry(),

@@ -106,7 +106,7 @@ class UnconfirmedCommitTest {
     @Tag("long")
     void handledEventWaitsForTheStandbyAgain(Stack stack) throws Exception {
         try (ExecutorFixture shop = ExecutorFixture.open(stack)) {
-            String topic = stack.createTopic("events.shop", 1);
+            String topic = shop.createStream();
             SubscriptionConfig billing = new SubscriptionConfig(
                     "billing", List.of("shop.*"), SubscriptionConfig.From.EARLIEST, 2, ExecutorTestConfigs.FAST_RETRY);
             shop.executor(

@@ -3,7 +3,6 @@ package io.tailrace.system.guarantees;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tailrace.broker.client.AdminCalls;
 import io.tailrace.broker.offsets.TopicLosses;
 import io.tailrace.contract.Health;
@@ -36,11 +35,9 @@ class AbsentTopicsTest {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(90);
 
-    private final SimpleMeterRegistry registry = new SimpleMeterRegistry();
-
     @Test
     @Tag("long")
-    void hiddenTopicOfPlaceholderIsReportedAndReadOnceGranted(Stack stack) throws Exception {
+    void hiddenStreamIsReportedAndReadOnceGranted(Stack stack) throws Exception {
         TestApplication app = TestApplication.create(stack);
         try (Admin admin = stack.admin();
                 TestPipeline pipeline = TestPipeline.migrated(stack, settings -> settings.route("*"))) {
@@ -49,22 +46,23 @@ class AbsentTopicsTest {
             app.insertEvent("stock.moved", "k", 1);
             await().atMost(TIMEOUT).until(() -> stack.topics().contains(stock));
             stack.reader().awaitCount(1, TIMEOUT, stock);
+            String stream = pipeline.topics().subscriptionStream();
+            startApplication(pipeline).close();
             AclBinding hidden = new AclBinding(
-                    new ResourcePattern(ResourceType.TOPIC, stock, PatternType.LITERAL),
+                    new ResourcePattern(ResourceType.TOPIC, stream, PatternType.LITERAL),
                     new AccessControlEntry("User:*", "*", AclOperation.DESCRIBE, AclPermissionType.DENY));
             AdminCalls.await(admin.createAcls(List.of(hidden)).all());
-            await().atMost(TIMEOUT).until(() -> !stack.topics().contains(stock));
+            await().atMost(TIMEOUT).until(() -> !stack.topics().contains(stream));
 
             try (CommandExecutor executor = startApplication(pipeline)) {
                 await().atMost(TIMEOUT)
-                        .untilAsserted(() ->
-                                assertThat(executor.health().detail()).contains("--operation Read --topic " + stock));
-                assertThat(hiddenTopics()).isOne();
+                        .untilAsserted(
+                                () -> assertThat(executor.health().detail()).contains("--topic " + stream));
 
                 AdminCalls.await(admin.deleteAcls(List.of(hidden.toFilter())).all());
-                awaitEffects(app, executor, 1);
+                app.insertEvent("stock.moved", "k", 2);
+                awaitEffects(app, executor, 2);
                 await().atMost(TIMEOUT).until(() -> executor.health().isReady());
-                assertThat(hiddenTopics()).isZero();
             }
         }
     }
@@ -117,18 +115,12 @@ class AbsentTopicsTest {
 
     private CommandExecutor startApplication(TestPipeline pipeline) {
         pipeline.configure(settings -> settings.subscription(BillingHandler.BILLING, "*"));
-        CommandExecutor executor = pipeline.newExecutor(
-                Handlers.builder()
-                        .add(new BillingHandler())
-                        .add(new EffectHandler())
-                        .build(),
-                registry);
+        CommandExecutor executor = pipeline.newExecutor(Handlers.builder()
+                .add(new BillingHandler())
+                .add(new EffectHandler())
+                .build());
         executor.start();
         return executor;
-    }
-
-    private double hiddenTopics() {
-        return registry.get("tailrace.executor.hidden.topics").gauge().value();
     }
 
     private static void awaitEffects(TestApplication app, CommandExecutor executor, int count) {

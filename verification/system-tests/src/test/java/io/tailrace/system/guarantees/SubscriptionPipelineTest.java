@@ -3,9 +3,6 @@ package io.tailrace.system.guarantees;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.micrometer.core.instrument.Counter;
-import io.micrometer.core.instrument.MeterRegistry;
-import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tailrace.contract.record.PauseKind;
 import io.tailrace.embedded.harness.SqlRunner;
 import io.tailrace.executor.CommandExecutor;
@@ -56,8 +53,6 @@ class SubscriptionPipelineTest {
     private static final String BILLING = BillingHandler.BILLING;
     private static final Duration TIMEOUT = Duration.ofMinutes(3);
 
-    private static final SimpleMeterRegistry METERS = new SimpleMeterRegistry();
-
     private static Stack stack;
     private static TestApplication app;
     private static TestPipeline pipeline;
@@ -76,7 +71,7 @@ class SubscriptionPipelineTest {
                                 Map.of("topic", stack.namespace() + ".new", "legacy-topic", stack.namespace() + ".old"))
                         .subscription(BILLING, "shop.order", "shop.moved", "shop.paid", "shop.charged"));
         pipeline.start(PipelineStage.ROUTER, PipelineStage.ENGINE);
-        executor = startExecutor(METERS);
+        executor = startExecutor();
         polling = stack.connect();
     }
 
@@ -156,12 +151,10 @@ class SubscriptionPipelineTest {
 
     @Test
     void eventInTwoTopicsIsHandledOnce() throws SQLException {
-        double before = countSettled();
         UUID moved = app.inTransaction(connection -> publish(connection, "shop.moved", "m", "{\"n\":7}"));
-
-        awaitUntil("the event is handled", () -> countCompleted(List.of(moved)) == 1);
-        awaitUntil("the duplicate is skipped", () -> countSettled() >= before + 1);
-        assertThat(app.effectsOf("m")).containsExactly(7);
+        UUID next = app.inTransaction(connection -> publish(connection, "shop.order", "m", "{\"n\":8}"));
+        awaitUntil("the events are handled", () -> countCompleted(List.of(moved, next)) == 2);
+        assertThat(app.effectsOf("m")).containsExactly(7, 8);
     }
 
     /** A paused event blocks its key across a restart, and no event uses an attempt. */
@@ -185,7 +178,7 @@ class SubscriptionPipelineTest {
         awaitUntil("the head is paused", () -> rowMatches(ids.get(0), "hold = 'shop.paid'"));
         awaitUntil("the follower is blocked", () -> rowMatches(ids.get(1), "turn = 1 AND hold IS NULL"));
         executor.close();
-        executor = startExecutor(METERS);
+        executor = startExecutor();
         UUID last = app.inTransaction(connection -> publish(connection, "shop.order", "p", "{\"n\":4}"));
         awaitUntil("the new event is blocked", () -> rowMatches(last, "turn = 1"));
         assertThat(app.effectsOf("p")).isEmpty();
@@ -317,7 +310,7 @@ class SubscriptionPipelineTest {
                 child.kill();
             }
         } finally {
-            executor = startExecutor(METERS);
+            executor = startExecutor();
         }
         awaitUntil("all events are handled", () -> countCompleted(ids) == ids.size());
         List<Integer> inOrder = IntStream.rangeClosed(1, rowsPerKey).boxed().toList();
@@ -340,20 +333,10 @@ class SubscriptionPipelineTest {
     }
 
     private static CommandExecutor startExecutor() {
-        return startExecutor(new SimpleMeterRegistry());
-    }
-
-    private static CommandExecutor startExecutor(MeterRegistry meters) {
         Handlers handlers = Handlers.builder().add(new BillingHandler()).build();
-        CommandExecutor member = pipeline.newExecutor(handlers, meters);
+        CommandExecutor member = pipeline.newExecutor(handlers);
         member.start();
         return member;
-    }
-
-    /** Counts the records that were skipped as already finished, over all event names. */
-    private static double countSettled() {
-        var settled = METERS.find("tailrace.executor.processed").tags("subscription", BILLING, "outcome", "settled");
-        return settled.counters().stream().mapToDouble(Counter::count).sum();
     }
 
     private static DeadLetter awaitDeadLetter(UUID id) {

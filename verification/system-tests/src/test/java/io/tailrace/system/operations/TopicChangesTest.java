@@ -28,7 +28,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Tests a subscription whose topics, event patterns or offsets change while it runs or is stopped. */
+/** Tests a subscription whose stream or offsets change while it runs or is stopped. */
 @RealParts
 class TopicChangesTest {
 
@@ -39,7 +39,7 @@ class TopicChangesTest {
     private TestApplication app;
     private TestPipeline pipeline;
     private Admin admin;
-    private String sales;
+    private String stream;
 
     @BeforeEach
     void start(Stack stack) throws Exception {
@@ -48,12 +48,11 @@ class TopicChangesTest {
         pipeline = TestPipeline.migrated(
                 stack,
                 settings -> settings.route("sales.*")
-                        .route("stock.*")
                         .sessionTimeout(Duration.ofSeconds(6))
                         .subscription("billing", "sales.*")
                         .with("subscriptions.billing.from", "latest"));
         pipeline.start(PipelineStage.ROUTER, PipelineStage.ENGINE);
-        sales = pipeline.destination("sales");
+        stream = pipeline.topics().subscriptionStream();
         startExecutor();
         publish("sales.order", 1);
         awaitHandled(1);
@@ -69,7 +68,7 @@ class TopicChangesTest {
     @Test
     @Tag("long")
     void addedPartitionsAreReadInOrder() throws Exception {
-        increasePartitions(sales, 6);
+        increasePartitions(stream, 6);
         publish("sales.order", 2);
         awaitHandled(1, 2);
 
@@ -79,10 +78,10 @@ class TopicChangesTest {
                 .execute(
                         "INSERT INTO tailrace.outbox (event_name, ordering_key, payload) SELECT 'sales.order', 'k' || k,"
                                 + " json_build_object('n', 3, 'sleepMs', 100) FROM generate_series(1, " + KEYS + ") k");
-        awaitRouted(sales, 3);
-        increasePartitions(sales, 12);
+        awaitRouted(stream, 3);
+        increasePartitions(stream, 12);
         publish("sales.order", 4);
-        awaitRouted(sales, 4);
+        awaitRouted(stream, 4);
         startExecutor();
         awaitHandled(1, 2, 3, 4);
     }
@@ -90,64 +89,17 @@ class TopicChangesTest {
     @Test
     @Tag("long")
     void recreatedTopicIsReadFromItsFirstRecord() throws Exception {
-        recreateSalesTopic();
+        recreateStream();
         publish("sales.order", 2);
         publish("sales.order", 3);
         awaitHandled(1, 2, 3);
 
         stopExecutors();
-        recreateSalesTopic();
+        recreateStream();
         publish("sales.order", 4);
-        awaitRouted(sales, 1);
+        awaitRouted(stream, 1);
         startExecutor();
         awaitHandled(1, 2, 3, 4);
-    }
-
-    @Test
-    @Tag("long")
-    void addedPatternStartsAtTheEndBesideAnOlderExecutor() throws Exception {
-        publish("stock.moved", 2);
-        awaitRouted(pipeline.destination("stock"), 1);
-        pipeline.configure(settings -> settings.subscription("billing", "sales.*", "stock.*"));
-        startExecutor();
-        publish("stock.moved", 3);
-        awaitHandled(1, 3);
-        assertThat(executors).noneMatch(each -> each.health().state() == Health.State.FAILED);
-    }
-
-    @Test
-    @Tag("long")
-    void olderExecutorSkipsNoEventOfAnAddedPattern() throws Exception {
-        stopExecutors();
-        pipeline.configure(settings -> settings.subscription("billing", "sales.order"));
-        startExecutor();
-        pipeline.configure(settings -> settings.subscription("billing", "sales.order", "sales.refund"));
-        startExecutor();
-        publish("sales.refund", 2);
-        publish("sales.order", 3);
-        awaitHandled(1, 2, 3);
-
-        executors.remove(1).close();
-        publish("sales.order", 4);
-        awaitHandled(1, 2, 3, 4);
-    }
-
-    @Test
-    @Tag("long")
-    void eventsThatOnlyNarrowerExecutorsHaveReadAreHandledLater() throws Exception {
-        stopExecutors();
-        pipeline.configure(settings -> settings.subscription("billing", "sales.order"));
-        startExecutor();
-        publish("sales.refund", 2);
-        publish("sales.order", 3);
-        awaitHandled(1, 3);
-
-        stopExecutors();
-        pipeline.configure(settings -> settings.subscription("billing", "sales.order", "sales.refund"));
-        startExecutor();
-        publish("sales.order", 4);
-
-        awaitHandled(1, 3, 2, 4);
     }
 
     @Test
@@ -170,10 +122,10 @@ class TopicChangesTest {
         pipeline.stack().execute("DELETE FROM tailrace.delivery");
         publish("sales.order", 2);
         pipeline.start(PipelineStage.ROUTER);
-        awaitRouted(sales, 2);
+        awaitRouted(stream, 2);
         startExecutor();
         awaitHandled(1, 2);
-        assertThat(pipeline.stack().reader().read(sales)).hasSize(2 * KEYS);
+        assertThat(pipeline.stack().reader().read(stream)).hasSize(2 * KEYS);
     }
 
     @Test
@@ -198,10 +150,10 @@ class TopicChangesTest {
         }
     }
 
-    private void recreateSalesTopic() throws Exception {
+    private void recreateStream() throws Exception {
         pipeline.stop(PipelineStage.ROUTER);
-        admin.deleteTopics(List.of(sales)).all().get();
-        admin.createTopics(List.of(new NewTopic(sales, 2, (short) 1))).all().get();
+        admin.deleteTopics(List.of(stream)).all().get();
+        admin.createTopics(List.of(new NewTopic(stream, 2, (short) 1))).all().get();
         pipeline.start(PipelineStage.ROUTER);
     }
 

@@ -1,0 +1,112 @@
+package io.tailrace.system.guarantees;
+
+import static io.tailrace.system.fixture.BillingHandler.BILLING;
+import static io.tailrace.system.guarantees.SubscribedShop.TIMEOUT;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.tailrace.broker.subscription.Enrollments;
+import io.tailrace.executor.CommandExecutor;
+import io.tailrace.system.fixture.PipelineStage;
+import io.tailrace.testkit.MutableClock;
+import io.tailrace.testkit.RealParts;
+import io.tailrace.testkit.Stack;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Tests that a deployment which changes a subscription's patterns neither skips nor reorders an event. */
+@RealParts
+class ChangedPatternsTest {
+
+    private static final String OLD = "sales.order-placed";
+    private static final String NEW = "sales.order-created";
+
+    /** The second events are still in the WAL when their pattern ends. */
+    @Test
+    @Tag("ci")
+    void unreadEventsOfAnEndedPatternWaitForAHandler(Stack stack) throws Exception {
+        try (SubscribedShop shop = new SubscribedShop(stack, 20, routers -> routers)) {
+            shop.deploy(OLD).close();
+            shop.publish(OLD, 1);
+            shop.awaitRouted(shop.parts.destination("sales"), 1);
+            shop.parts.stop(PipelineStage.ENGINE);
+            shop.publish(OLD, 2);
+
+            CommandExecutor renamed = shop.deploy(NEW);
+            shop.publish(OLD, 0);
+            shop.publish(NEW, 3);
+            shop.parts.start(PipelineStage.ENGINE);
+            shop.awaitWaiting(3);
+            assertThat(shop.app.effects()).isEmpty();
+
+            renamed.close();
+            shop.deploy(OLD, NEW);
+            shop.awaitHandled(1, 2, 3);
+        }
+    }
+
+    @Test
+    @Tag("long")
+    void aPatternLastsFromTheFirstExecutorThatHasItToTheLast(Stack stack) throws Exception {
+        try (SubscribedShop shop = new SubscribedShop(stack, 20, routers -> routers)) {
+            CommandExecutor narrow = shop.deploy(OLD);
+            shop.publish("stock.moved", 0);
+            shop.publish(OLD, 1);
+            shop.awaitHandled(1);
+
+            CommandExecutor wide = shop.deploy(OLD, "stock.*");
+            shop.publish("stock.moved", 2);
+            shop.publish(OLD, 3);
+            shop.awaitHandled(1, 2, 3);
+
+            narrow.close();
+            shop.deploy(OLD);
+            shop.publish("stock.moved", 4);
+            shop.awaitHandled(1, 2, 3, 4);
+
+            wide.close();
+            awaitPatterns(shop, OLD);
+            shop.publish("stock.moved", 0);
+            shop.publish(OLD, 5);
+            shop.awaitHandled(1, 2, 3, 4, 5);
+        }
+    }
+
+    @Test
+    @Tag("long")
+    void thePatternsOfTheNewestExecutorOutlastItsCrashButNotItsRemoval(Stack stack) throws Exception {
+        MutableClock clock = MutableClock.at(Instant.now());
+        try (SubscribedShop shop = new SubscribedShop(stack, 5, routers -> routers)) {
+            shop.deploy(clock, OLD);
+            shop.deploy(OLD, NEW).close();
+            shop.publish(NEW, 1);
+            shop.publish(OLD, 2);
+            shop.awaitWaiting(2);
+
+            CommandExecutor restarted = shop.deploy(OLD, NEW);
+            shop.awaitHandled(1, 2);
+
+            restarted.close();
+            await().atMost(TIMEOUT).until(() -> {
+                clock.advance(Duration.ofMinutes(1));
+                return patterns(shop).equals(List.of(OLD));
+            });
+        }
+    }
+
+    private static void awaitPatterns(SubscribedShop shop, String... expected) {
+        await().atMost(TIMEOUT).until(() -> patterns(shop).equals(List.of(expected)));
+    }
+
+    /** None while the routers have not confirmed them. */
+    private static List<String> patterns(SubscribedShop shop) {
+        return new Enrollments(shop.parts.config())
+                .read(BILLING)
+                .filter(enrollment -> enrollment.isConfirmed())
+                .map(enrollment -> enrollment.openPatterns())
+                .orElse(List.of());
+    }
+}
