@@ -700,44 +700,6 @@ tests:
               runbook: runbooks/TailraceHandlerIgnoresTimeout.md
       - {alertname: TailraceHandlerIgnoresTimeout, eval_time: 16m}
 
-  - name: one router keeps an old file
-    interval: 1m
-    input_series:
-      - {series: 'tailrace_router_rules{namespace="shop",installation="A",instance="one",digest="old"}', values: 1x4 stale}
-      - {series: 'tailrace_router_rules{namespace="shop",installation="A",instance="one",digest="new"}', values: _x5 1x45}
-      - {series: 'tailrace_router_rules{namespace="shop",installation="A",instance="two",digest="old"}', values: 1x39 stale}
-      - {series: 'tailrace_router_rules{namespace="shop",installation="A",instance="two",digest="new"}', values: _x40 1x10}
-    alert_rule_test:
-      - {alertname: TailraceRoutersDiffer, eval_time: 34m}
-      - alertname: TailraceRoutersDiffer
-        eval_time: 36m
-        exp_alerts:
-          - exp_labels: {severity: warning, namespace: shop}
-            exp_annotations:
-              summary: Routers have different routes, secrets or contracts, so events can reach the wrong topic or show secrets.
-              runbook: runbooks/TailraceRoutersDiffer.md
-      - {alertname: TailraceRoutersDiffer, eval_time: 41m}
-
-  - name: two services share a namespace in Kafka, and two others only a label
-    interval: 1m
-    input_series:
-      - {series: 'tailrace_router_rules{namespace="sales",installation="A",digest="a"}', values: 1x40}
-      - {series: 'tailrace_router_rules{namespace="billing",installation="A",digest="b"}', values: 1x40}
-      - {series: 'tailrace_router_rules{namespace="other",installation="B",digest="c"}', values: 1x40}
-      - {series: 'tailrace_router_rules{namespace="other",installation="C",digest="d"}', values: 1x40}
-    alert_rule_test:
-      - alertname: TailraceRoutersDiffer
-        eval_time: 36m
-        exp_alerts:
-          - exp_labels: {severity: warning, namespace: sales}
-            exp_annotations:
-              summary: Routers have different routes, secrets or contracts, so events can reach the wrong topic or show secrets.
-              runbook: runbooks/TailraceRoutersDiffer.md
-          - exp_labels: {severity: warning, namespace: billing}
-            exp_annotations:
-              summary: Routers have different routes, secrets or contracts, so events can reach the wrong topic or show secrets.
-              runbook: runbooks/TailraceRoutersDiffer.md
-
   - name: a deployment is left half done
     interval: 1m
     input_series:

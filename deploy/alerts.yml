@@ -127,18 +127,6 @@ groups:
         annotations:
           summary: Routers are up, but none reads from Kafka.
           runbook: runbooks/TailraceRouterNotConsuming.md
-      - alert: TailraceRoutersDiffer
-        # Routers that share partitions have the same label installation, even if their targets' namespaces differ.
-        expr: |
-          group by (namespace) (
-            tailrace_router_rules
-            and on (installation) count by (installation) (group by (installation, digest) (tailrace_router_rules)) > 1
-          )
-        for: 30m
-        labels: {severity: warning}
-        annotations:
-          summary: Routers have different routes, secrets or contracts, so events can reach the wrong topic or show secrets.
-          runbook: runbooks/TailraceRoutersDiffer.md
       - alert: TailraceRouterBacklog
         expr: max by (namespace, source) (tailrace_oldest_pending_age_seconds) > 60
         for: 1m

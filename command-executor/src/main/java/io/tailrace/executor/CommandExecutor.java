@@ -5,7 +5,6 @@ import io.tailrace.broker.topic.FittedPart;
 import io.tailrace.broker.topic.TopicDefaults;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.Part;
-import io.tailrace.contract.config.RouterConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.metrics.ExecutorMetrics;
@@ -49,12 +48,6 @@ public final class CommandExecutor implements Part {
     @Override
     public void start() {
         executor.start();
-    }
-
-    /** Subscriptions start reading the topics of new routes within a few seconds. */
-    @Override
-    public void reload(RouterConfig changed) {
-        executor.reload(changed);
     }
 
     @Override

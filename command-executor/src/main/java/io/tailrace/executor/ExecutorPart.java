@@ -10,6 +10,7 @@ import io.tailrace.broker.client.SharedKafka;
 import io.tailrace.broker.history.HistoryRecorder;
 import io.tailrace.broker.offsets.CheckpointWriter;
 import io.tailrace.broker.topic.PartitionCountCheck;
+import io.tailrace.broker.topic.RecordedRules;
 import io.tailrace.broker.topic.TopicCatalog;
 import io.tailrace.broker.topic.TopicProvisioner;
 import io.tailrace.broker.topic.TopicView;
@@ -19,8 +20,6 @@ import io.tailrace.contract.Health;
 import io.tailrace.contract.Health.State;
 import io.tailrace.contract.Part;
 import io.tailrace.contract.StartRefused;
-import io.tailrace.contract.config.RouterConfig;
-import io.tailrace.contract.config.RoutesConfig;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.config.WebhookSettings;
@@ -95,9 +94,6 @@ public final class ExecutorPart implements Part {
     /** Held from the start until the last checkpoint is saved. */
     private volatile @Nullable Shared<SharedKafka> clients;
 
-    /** Subscriptions derive their topics from these routes. */
-    private volatile RoutesConfig routes;
-
     /** Used only by the thread that refreshes the topics. */
     private boolean awaitsApplication;
 
@@ -107,7 +103,6 @@ public final class ExecutorPart implements Part {
     /** Opens no connection before {@link #start}. */
     public ExecutorPart(TailraceConfig config, Handlers handlers, MeterRegistry registry, Clock clock) {
         this.config = DeclaredSettings.apply(config, handlers);
-        this.routes = config.router().routes();
         this.handlers = handlers;
         this.clock = clock;
         this.registry = registry;
@@ -151,12 +146,6 @@ public final class ExecutorPart implements Part {
             close();
             throw new StartRefused(current.detail());
         }
-    }
-
-    /** Subscriptions start reading the topics of new routes within a few seconds. */
-    @Override
-    public void reload(RouterConfig changed) {
-        routes = changed.routes();
     }
 
     @Override
@@ -215,7 +204,8 @@ public final class ExecutorPart implements Part {
         ExecutorChecks.requireConfigured(config, handlers);
         ExecutorChecks.warnings(config).forEach(warning -> LOG.warn("The webhook {}", warning));
         DeclaredSchedules.requireStorable(config, handlers);
-        receiver = Receiver.of(config, () -> routes, registry, clock).map(workers::closeOnStop);
+        receiver = Receiver.of(config, new RecordedRules(config)::routesOrOwn, registry, clock)
+                .map(workers::closeOnStop);
         PeerDiscovery peers = new PeerDiscovery(config, handlers, workers.metrics);
         CommandTopics commandTopics =
                 new CommandTopics(config, workers.closeOnStop(new TopicView(config.kafka(), REFRESH_INTERVAL)));

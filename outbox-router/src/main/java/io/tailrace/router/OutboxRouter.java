@@ -12,6 +12,7 @@ import io.tailrace.broker.history.HistoryRecorder;
 import io.tailrace.broker.offsets.CheckpointWriter;
 import io.tailrace.broker.offsets.GroupOffsetInitializer;
 import io.tailrace.broker.topic.PartitionCountCheck;
+import io.tailrace.broker.topic.RouterRules;
 import io.tailrace.broker.topic.TopicCatalog;
 import io.tailrace.broker.topic.TopicProvisioner;
 import io.tailrace.broker.topic.TopicSpec;
@@ -23,10 +24,8 @@ import io.tailrace.contract.Part;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.StopSignal;
 import io.tailrace.contract.config.RouterConfig;
-import io.tailrace.contract.config.RoutesConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
-import io.tailrace.contract.retry.RetryPolicy;
 import io.tailrace.router.background.ChannelTopicMonitor;
 import io.tailrace.router.background.DeadLetterGuard;
 import io.tailrace.router.background.DeadLetterMonitor;
@@ -44,11 +43,7 @@ import io.tailrace.router.flow.RowPolicies;
 import io.tailrace.router.lane.LaneLimits;
 import io.tailrace.router.metrics.BacklogMetrics;
 import io.tailrace.router.metrics.RouterMetrics;
-import io.tailrace.router.metrics.RulesReporter;
-import io.tailrace.router.routing.ReloadableRoutes;
 import io.tailrace.router.routing.RoutingDecider;
-import io.tailrace.router.routing.RoutingTable;
-import io.tailrace.router.routing.RulesDigest;
 import io.tailrace.router.routing.Subscribers;
 import io.tailrace.router.streams.RouterGroupMembership;
 import io.tailrace.router.streams.RunningTopology;
@@ -59,14 +54,12 @@ import io.tailrace.router.topology.RouterTopology;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.Deque;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -93,7 +86,6 @@ public final class OutboxRouter implements Part {
     private final Topics topics;
     private final RouterMetrics metrics;
     private final HistoryRecorder history;
-    private final RulesReporter rulesReporter;
 
     private final BacklogMetrics pending;
     private final HangingTransactionMonitor hanging;
@@ -111,10 +103,8 @@ public final class OutboxRouter implements Part {
     /** Names the row on which a stream thread is stuck, if any. */
     private volatile Supplier<Optional<String>> stuckRow = Optional::empty;
 
-    /** Notified when the routes change, since other destinations may be needed. */
-    private volatile BiConsumer<RoutesConfig, RetryPolicy> routeChangeListener = (routes, retry) -> {};
-
-    private volatile @Nullable ReloadableRoutes liveRoutes;
+    /** Null before the start. */
+    private volatile @Nullable RulesKeeper rulesKeeper;
 
     /** Suspends consumption during an outage that affects all rows. */
     private final IntakeGate gate;
@@ -132,8 +122,6 @@ public final class OutboxRouter implements Part {
         this.topics = config.topicNames();
         this.history = new HistoryRecorder(config, this);
         this.metrics = new RouterMetrics(registry, clock, history.activity());
-        this.rulesReporter =
-                new RulesReporter(registry, history.activity(), config.router().instanceId());
         metrics.registerConsuming(
                 () -> state.health().isReady() && stuckRow.get().isEmpty());
         metrics.registerHangingTransaction(() -> hanging.problem().isPresent());
@@ -155,17 +143,17 @@ public final class OutboxRouter implements Part {
     @Override
     public void start() {
         StreamsPropertiesValidator.requireValid(config.kafka());
-        ReloadableRoutes routes = new ReloadableRoutes(compile(config.router()));
-        rulesReporter.setDigest(RulesDigest.of(config.router().routes(), config));
-        liveRoutes = routes;
+        RulesKeeper rules = new RulesKeeper(config, clock);
         state.start();
-        history.start(() -> startOrRetry(routes));
+        rulesKeeper = rules;
+        history.start(() -> startOrRetry(rules));
     }
 
-    private void startOrRetry(ReloadableRoutes routes) {
+    private void startOrRetry(RulesKeeper rules) {
         register(SharedKafka.hold(config.kafka()), Shared::close);
+        register(rules, RulesKeeper::withdraw);
         try {
-            attemptStart(routes);
+            attemptStart(rules);
         } catch (KafkaException e) {
             if (FailureKinds.needsOperator(e) && !RefusedLogins.mayPass(e, config.kafka())) {
                 String refusal = "The router cannot start. " + describe(e);
@@ -175,36 +163,23 @@ public final class OutboxRouter implements Part {
             String reason = describe(e);
             LOG.warn("Router cannot start yet and keeps retrying. {}", reason);
             state.transitionTo(State.STARTING, reason);
-            Daemons.start("tailrace-router-start", () -> retryStart(routes));
+            Daemons.start("tailrace-router-start", () -> retryStart(rules));
         }
     }
 
     /**
-     * Replaces the routes. They apply to new rows, and to waiting rows at their next attempt. A decision in progress
-     * uses the old routes. Has no effect before {@link #start}.
+     * Replaces the routes of all routers, unless they were replaced before and another router confirms the recorded
+     * ones. They apply to new rows, and to waiting rows at their next attempt. Has no effect before {@link #start}.
      *
      * @param changed only its routes and retry policy are used
      * @throws StartRefused listing all problems, if the routes are invalid; the current routes stay in effect
      */
     @Override
     public void reload(RouterConfig changed) {
-        RoutingTable next = compile(changed);
-        ReloadableRoutes current = liveRoutes;
+        RulesKeeper current = rulesKeeper;
         if (current != null) {
-            current.set(next);
-            rulesReporter.setDigest(RulesDigest.of(changed.routes(), config));
-            routeChangeListener.accept(changed.routes(), changed.retry());
+            current.reload(changed);
         }
-    }
-
-    private RoutingTable compile(RouterConfig from) {
-        List<String> problems = new ArrayList<>();
-        RoutingTable routes =
-                RoutingTable.compile(from.routes(), from.retry(), topics, config.subscriptionNames(), problems);
-        if (!problems.isEmpty()) {
-            throw new StartRefused(problems);
-        }
-        return routes;
     }
 
     @Override
@@ -218,8 +193,10 @@ public final class OutboxRouter implements Part {
                 .or(gate::pauseReason)
                 .or(hanging::problem)
                 .or(health.state() == State.STARTING ? Optional::empty : destinationProblems);
+        RulesKeeper rules = rulesKeeper;
         return gate.throttling()
-                .addTo(problem.map(detail -> new Health(State.WAITING, detail)).orElse(health));
+                .addTo(problem.map(detail -> new Health(State.WAITING, detail))
+                        .orElse(rules == null ? health : rules.addTo(health)));
     }
 
     @Override
@@ -263,7 +240,7 @@ public final class OutboxRouter implements Part {
     }
 
     /** Closes the resources that it opened if it fails, so it can be retried. */
-    private void attemptStart(ReloadableRoutes routes) {
+    private void attemptStart(RulesKeeper rules) {
         StoppingRouters.requireNone(config);
         int before = openedCount();
         try {
@@ -271,11 +248,11 @@ public final class OutboxRouter implements Part {
             List<TopicSpec> specs = new TopicCatalog(topics, config.topics()).routerTopics(config.subscriptionNames());
             // Also verifies the size limits of the changelog topics: Streams creates those once and never updates them.
             ensureTopics(admin, specs, List.of());
-            keeper(admin).awaitTopicIds(List.of(topics.operations())).values().forEach(rulesReporter::setInstallation);
+            keeper(admin).awaitTopicIds(List.of(topics.operations()));
             ReplicationCheck.logOnce(config.kafka());
             RouterOffsetInitializer firstOffsets = new RouterOffsetInitializer(admin, config);
             firstOffsets.ensureOffsets();
-            startComponents(admin, routes, firstOffsets);
+            startComponents(admin, rules, firstOffsets);
         } catch (StartRefused e) {
             closeDownTo(0);
             state.transitionTo(State.FAILED, String.valueOf(e.getMessage()));
@@ -286,11 +263,11 @@ public final class OutboxRouter implements Part {
         }
     }
 
-    private void retryStart(ReloadableRoutes routes) {
+    private void retryStart(RulesKeeper rules) {
         try {
             while (!closing.isStoppedWithin(START_RETRY_INTERVAL)) {
                 try {
-                    attemptStart(routes);
+                    attemptStart(rules);
                     return;
                 } catch (KafkaException e) {
                     LOG.debug("Kafka still cannot be reached", e);
@@ -308,7 +285,7 @@ public final class OutboxRouter implements Part {
         }
     }
 
-    private void startComponents(Admin admin, ReloadableRoutes routes, RouterOffsetInitializer firstOffsets) {
+    private void startComponents(Admin admin, RulesKeeper rules, RouterOffsetInitializer firstOffsets) {
         TopicCatalog catalog = new TopicCatalog(config);
         ChannelStates channels = firstOffsets.channelStates();
         MonitoredTopics watched = new MonitoredTopics(
@@ -334,14 +311,11 @@ public final class OutboxRouter implements Part {
                         destinations.describeUnavailable(), schemas.describeUnavailable(), channels.describeWaiting())
                 .flatMap(Optional::stream)
                 .reduce((one, other) -> one + "; " + other);
-        routeChangeListener = destinations::onRoutesChanged;
-        routeChangeListener = routeChangeListener.andThen((changed, retry) -> schemas.onRoutesChanged());
-        destinations.onRoutesChanged(config.router().routes(), config.router().retry());
         RoutingDecider decider =
-                new RoutingDecider(routes, destinations, schemas.contractCheck(), Subscribers.of(config));
-        RowPolicies rules = RowPolicies.of(config, limits);
+                new RoutingDecider(rules.routes(), destinations, schemas.contractCheck(), Subscribers.of(config));
+        RowPolicies policies = RowPolicies.of(config, limits);
         RouterContext context = new RouterContext(
-                topics, config.subscriptionNames(), decider, rules, metrics, clock, channels::canDispatch);
+                topics, config.subscriptionNames(), decider, policies, metrics, clock, channels::canDispatch);
         stuckRow = context.watch()::problem;
         register(context.watch().sampler().start(), BackgroundLoop::close);
         startMetricCollectors(admin, channels);
@@ -359,16 +333,28 @@ public final class OutboxRouter implements Part {
                                 clock)
                         .start(),
                 TopicTrimmer::close);
-        register(
-                new RunningTopology(
-                        context,
-                        config,
-                        admin,
-                        destinations,
-                        firstOffsets,
-                        startupChecks(admin, firstOffsets),
-                        state::transitionTo),
-                RunningTopology::close);
+        Supplier<RunningTopology> starter = () -> new RunningTopology(
+                context,
+                config,
+                admin,
+                destinations,
+                firstOffsets,
+                startupChecks(admin, firstOffsets),
+                (next, detail) -> {
+                    // A router that joins may have brought new rules.
+                    rules.wake();
+                    state.transitionTo(next, detail);
+                });
+        Consumer<RouterRules> onChange = changed -> {
+            destinations.onRoutesChanged(changed.routes(), changed.retry());
+            schemas.onRoutesChanged();
+        };
+        TopologySwitch topology = new TopologySwitch(starter, state);
+        register(rules.start(onChange, topology), loop -> {
+            // In this order, because an interrupt would cut a standby's handover short.
+            topology.close();
+            loop.stopNow();
+        });
         Daemons.start("tailrace-router-segments", () -> shortenSegments(admin));
     }
 

@@ -12,6 +12,9 @@ import org.slf4j.LoggerFactory;
  *   NEW → STARTING ⇄ READY ⇄ WAITING
  *            └────────┴────────┴──→ FAILED        all → STOPPED
  * </pre>
+ *
+ * <p>A router that cannot follow the recorded rules leaves the three running states for {@code STANDBY}, and comes back
+ * through {@code STARTING}. It counts as available, because a rollback must go on to the other routers.
  */
 final class RouterState {
 
@@ -41,6 +44,6 @@ final class RouterState {
         if (health.state() != next) {
             LOG.info("Router is {}{}", next, detail.isEmpty() ? "" : ": " + detail);
         }
-        health = new Health(next, detail);
+        health = new Health(next, detail, next == State.STANDBY);
     }
 }

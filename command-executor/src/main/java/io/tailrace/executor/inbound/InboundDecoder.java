@@ -63,7 +63,7 @@ public final class InboundDecoder {
         static final Identity NONE = new Identity(Kind.POSITION, "", "");
     }
 
-    /** The routes belong to the key of the cache, because they can be reloaded. */
+    /** The routes belong to the key of the cache, because the routers can change them. */
     private record RoutedName(String name, RoutesConfig routes) {}
 
     private final InboundConfig inbound;

@@ -23,8 +23,8 @@ public interface Part extends AutoCloseable {
     Health health();
 
     /**
-     * Applies changed routes and the event retry policy without a restart. A part that uses neither ignores the call; a
-     * composite part forwards it.
+     * Applies changed routes and the event retry policy without a restart. Only the router uses them; other parts
+     * ignore the call.
      *
      * @throws StartRefused if the settings are invalid; the part keeps its previous settings
      */

@@ -22,7 +22,6 @@ import java.util.function.Predicate;
  * @param names those with the most dead letters, failures and rows first
  * @param incidents newest first
  * @param omitsIncidents whether there were too many incidents to keep all
- * @param routerRules the rules of each router that still ran at the end; none for a release before 0.7
  * @param rates known only if the window is at most three hours long and includes the present
  * @param problem why the history is empty or incomplete, and how to mend that
  */
@@ -34,7 +33,6 @@ public record History(
         List<Name> names,
         List<IncidentEntry> incidents,
         boolean omitsIncidents,
-        List<IncidentEntry> routerRules,
         Rates rates,
         Optional<String> problem) {
 

@@ -11,7 +11,6 @@ import io.tailrace.operations.TimeWindow;
 import io.tailrace.operations.history.History.Interval;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -63,7 +62,6 @@ final class HistoryFold {
     private final Map<Subject, OutcomeCounts> names = new HashMap<>();
     private final Map<Reporter, LastReport> lastReports = new LinkedHashMap<>();
     private final IncidentList incidents;
-    private final List<IncidentEntry> routerRules = new ArrayList<>();
     private final Rates rates;
     private long unreadable;
 
@@ -156,12 +154,7 @@ final class HistoryFold {
 
     private void addIncident(Reporter reporter, Incident incident, boolean ongoing) {
         Subject subject = incident.cause().subject();
-        if (incident.cause().kind() == Incident.Kind.RULES) {
-            // Every router has rules all the time, so they are no news.
-            if (ongoing) {
-                routerRules.add(new IncidentEntry(reporter, incident, true));
-            }
-        } else if (subject.equals(Subject.NONE) || isSelected(subject)) {
+        if (subject.equals(Subject.NONE) || isSelected(subject)) {
             incidents.add(new IncidentEntry(reporter, incident, ongoing));
         }
     }
@@ -204,7 +197,6 @@ final class HistoryFold {
                 sorted,
                 incidents.newestFirst(),
                 incidents.isCut(),
-                List.copyOf(routerRules),
                 rates,
                 problem);
     }

@@ -37,7 +37,7 @@ public record IncidentEntry(Reporter reporter, Incident incident, boolean ongoin
     /** False for what any deployment brings: starts, stops and takeovers. */
     public boolean isTrouble() {
         return switch (kind()) {
-            case STARTED, STOPPED, TOOK_OVER, RULES -> false;
+            case STARTED, STOPPED, TOOK_OVER -> false;
             default -> true;
         };
     }
@@ -65,7 +65,6 @@ public record IncidentEntry(Reporter reporter, Incident incident, boolean ongoin
                     case PAUSED -> name() + pause(detail);
                     case FAILING -> name() + failure(detail);
                     case DEAD_LETTERS -> name() + " got dead letters: " + detail;
-                    case RULES -> part() + " had rules with the digest " + detail;
                     case AWAITS_SOURCE ->
                         "Scheduled commands " + (ongoing ? "wait" : "waited") + " for the engine of " + detail;
                 });

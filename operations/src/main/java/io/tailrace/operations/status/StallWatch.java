@@ -5,7 +5,6 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.tailrace.contract.BackgroundLoop;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.Part;
-import io.tailrace.contract.config.RouterConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.operations.progress.KafkaProgress;
 import io.tailrace.operations.progress.ProgressReader;
@@ -110,11 +109,6 @@ public final class StallWatch implements Part {
         String detail = Stream.concat(Stream.of(own.detail()).filter(text -> !text.isEmpty()), stalls)
                 .collect(Collectors.joining("; "));
         return new Health(own.state(), detail, own.canTakeOver());
-    }
-
-    @Override
-    public void reload(RouterConfig changed) {
-        executor.reload(changed);
     }
 
     /** A look changes nothing, so it need not finish. */

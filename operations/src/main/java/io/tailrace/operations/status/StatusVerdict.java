@@ -51,7 +51,6 @@ public record StatusVerdict(Concern headline, List<Concern> others, FlowReport f
         List<InboundTopic> inbound = inquiry.checkInbound(readings);
         inquiry.checkRows(readings, flow, now);
         inquiry.checkLosses(readings);
-        RouterConcerns.ofDifferentRules(inquiry.routerRules, now).ifPresent(inquiry.concerns::add);
         inquiry.concerns.addAll(RouterConcerns.ofAwaitedSources(config, inquiry.incidents, flow));
         readings.tooFewBrokers()
                 .ifPresent(
@@ -163,7 +162,6 @@ public record StatusVerdict(Concern headline, List<Concern> others, FlowReport f
 
         private boolean hasProgress;
         private List<IncidentEntry> incidents = List.of();
-        private List<IncidentEntry> routerRules = List.of();
 
         Inquiry(TailraceConfig config, StallReadings readings, List<PartWait> knownWaits) {
             this.waits = new ArrayList<>(knownWaits);
@@ -190,7 +188,6 @@ public record StatusVerdict(Concern headline, List<Concern> others, FlowReport f
             incidents.stream()
                     .filter(entry -> entry.ongoing() && entry.kind() == Incident.Kind.WAITING)
                     .forEach(entry -> waits.add(new PartWait(entry.reporter().part(), entry.text(), entry.since())));
-            routerRules = history.map(History::routerRules).orElse(List.of());
             hasProgress = progress.isPresent();
             FlowReport figures = FlowReport.of(config, slots, progress, history.map(History::rates));
             FlowReport flow = progress.map(

@@ -3,13 +3,13 @@ package io.tailrace.operations.upkeep;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.tailrace.broker.client.FailureKinds;
 import io.tailrace.broker.client.KafkaErrors;
+import io.tailrace.broker.topic.RecordedRules;
 import io.tailrace.contract.BackgroundLoop;
 import io.tailrace.contract.Deadline;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.Health.State;
 import io.tailrace.contract.Part;
 import io.tailrace.contract.StopSignal;
-import io.tailrace.contract.config.RouterConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.failure.FailureKind;
 import io.tailrace.contract.name.Topics;
@@ -75,6 +75,7 @@ public final class Upkeep implements Part {
     // After the start, accessed only by the upkeep thread.
     private final Map<String, LostRowReconciler> discovered = new HashMap<>();
     private final RetentionSchedule retention;
+    private final UnusedRoutes unusedRoutes;
     private final Map<Job, Deadline> due = new EnumMap<>(Job.class);
     private final Set<Job> failing = EnumSet.noneOf(Job.class);
 
@@ -113,7 +114,8 @@ public final class Upkeep implements Part {
                 metrics,
                 pace -> new RetentionJob(
                         Discovery.RUNNING.complete(config), metrics, clock, new TableScanner(stop, pace)));
-        this.verification = new VerifyJob(config, config.router().routes(), metrics, clock);
+        this.unusedRoutes = new UnusedRoutes(config);
+        this.verification = new VerifyJob(config, metrics, clock);
         this.verifyLoop = BackgroundLoop.paced(
                 "tailrace-verify-" + source,
                 RETRY_DELAY,
@@ -138,11 +140,6 @@ public final class Upkeep implements Part {
         if (verification.isEnabled()) {
             verifyLoop.startAfter(verification.idleDelay());
         }
-    }
-
-    @Override
-    public void reload(RouterConfig changed) {
-        verification.reload(changed.routes());
     }
 
     @Override
@@ -171,6 +168,7 @@ public final class Upkeep implements Part {
     }
 
     private Duration runDueJobs() {
+        unusedRoutes.check();
         for (Job job : Job.values()) {
             if (Objects.requireNonNull(due.get(job)).isExpired()) {
                 runJob(job);
@@ -255,7 +253,7 @@ public final class Upkeep implements Part {
         }
         discovered.keySet().retainAll(all.subscriptionNames());
         metrics.retainOverdue(all.channels());
-        storage.checkTopics(all, verification.routes());
+        storage.checkTopics(all, new RecordedRules(config).routesOrOwn());
         for (String name : all.subscriptionNames()) {
             if (!config.subscriptionNames().contains(name) && !discovered.containsKey(name)) {
                 discovered.put(name, new LostRowReconciler(all, name, rhythm.overdue(), metrics, clock));

@@ -1,9 +1,9 @@
 package io.tailrace.operations.upkeep;
 
 import io.tailrace.broker.client.KafkaErrors;
+import io.tailrace.broker.topic.RecordedRules;
 import io.tailrace.contract.Deadline;
 import io.tailrace.contract.StopSignal;
-import io.tailrace.contract.config.RoutesConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.operations.Discovery;
 import io.tailrace.operations.TimeWindow;
@@ -42,7 +42,7 @@ import org.slf4j.LoggerFactory;
  * <p>A pass is {@linkplain WorkThrottle spread} over most of the interval, and its pauses shorten the wait for the next.
  *
  * <p>It has a thread of its own, because a pass pauses, may wait for the engine, and must not delay the search for overdue rows.
- * Other threads may only use the routes and the schedule.
+ * Other threads may only use the schedule.
  */
 final class VerifyJob {
 
@@ -85,7 +85,6 @@ final class VerifyJob {
     private final InstantSource clock;
     private final VerifyRecords records;
     private final Set<Condition> conditions = EnumSet.noneOf(Condition.class);
-    private volatile RoutesConfig routes;
     private Deadline nextOutagePass = Deadline.after(Duration.ZERO);
 
     /** A backlog that was verified as far as its rows were not purged, so that another pass would add nothing. */
@@ -94,21 +93,12 @@ final class VerifyJob {
     /** Without its pauses. */
     private Duration lastPassTime = Duration.ZERO;
 
-    VerifyJob(TailraceConfig config, RoutesConfig routes, UpkeepMetrics metrics, InstantSource clock) {
+    VerifyJob(TailraceConfig config, UpkeepMetrics metrics, InstantSource clock) {
         this.config = config;
         this.source = config.source().name();
-        this.routes = routes;
         this.metrics = metrics;
         this.clock = clock;
         this.records = new VerifyRecords(config);
-    }
-
-    void reload(RoutesConfig changed) {
-        routes = changed;
-    }
-
-    RoutesConfig routes() {
-        return routes;
     }
 
     boolean isEnabled() {
@@ -219,7 +209,7 @@ final class VerifyJob {
     private VerifyRequest request(TimeWindow window, long sliceSize) {
         return new VerifyRequest(
                 window,
-                routes,
+                new RecordedRules(config).routesOrOwn(),
                 Set.of(),
                 VerifyRequest.DEFAULT_PATIENCE,
                 SCAN_BYTES,

@@ -249,7 +249,7 @@ final class EventJudge {
                         .noneMatch(topic -> context.coverageOf(topic).exists());
         if (mayLeaveNoTrace && !destinations.isRecorded(raw) && !destinations.areFormerNamed()) {
             return Optional.of(new Gap(
-                    "no router has recorded the destination, so the routers are older or have other routes than this file"
+                    "no router has recorded the destination, so the routers were older or had other routes then"
                             + NAME_FORMER,
                     true));
         }

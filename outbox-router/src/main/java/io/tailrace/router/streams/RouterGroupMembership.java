@@ -1,10 +1,12 @@
 package io.tailrace.router.streams;
 
 import io.tailrace.broker.client.AdminCalls;
+import io.tailrace.broker.client.KafkaClients;
 import io.tailrace.broker.offsets.RouterGroup;
 import io.tailrace.contract.config.TailraceConfig;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Collectors;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.ListConsumerGroupOffsetsOptions;
 import org.apache.kafka.clients.admin.MemberToRemove;
@@ -46,11 +48,24 @@ public final class RouterGroupMembership {
     }
 
     /** Returns the prefix of the {@code group.instance.id} of this router's members. */
-    static String instanceIdPrefix(TailraceConfig config) {
+    public static String instanceIdPrefix(TailraceConfig config) {
         String id = config.router().instanceId();
         return config.namespace().routerApplicationId() + "."
                 + (NON_UNIQUE_IDS.contains(id) ? id + "-" + RouterStateDirectory.directoryId(config) : id)
                 + RouterGroup.INSTANCE_SUFFIX;
+    }
+
+    /**
+     * Returns the {@linkplain #instanceIdPrefix prefixes} of the routers that have a member in the group.
+     *
+     * @throws KafkaException if the group cannot be described
+     */
+    public static Set<String> routers(TailraceConfig config) {
+        try (Admin admin = KafkaClients.admin(config.kafka())) {
+            return RouterGroup.members(admin, config.namespace()).stream()
+                    .map(id -> id.replaceFirst("-[0-9]+$", ""))
+                    .collect(Collectors.toSet());
+        }
     }
 
     /**

@@ -3,7 +3,6 @@ package io.tailrace.router.metrics;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import io.tailrace.broker.history.Activity;
 import io.tailrace.broker.offsets.TopicLosses;
 import io.tailrace.contract.config.RoutesConfig;
 import io.tailrace.contract.config.SubscriptionConfig;
@@ -35,7 +34,6 @@ class MetricNamesTest {
         var deadLetters = new DeadLetterMetrics(registry, clock, "events");
         var pending = new BacklogMetrics(registry, clock, Map.of("shop/shop", "shop"));
         assertThat(new Object[] {router, deadLetters, pending}).doesNotContainNull();
-        new RulesReporter(registry, new Activity(), "router-1").setInstallation("topic-id");
         router.topicsDown(Map.of("shop.events.dlq", "missing"));
         router.topicsLost(List.of(new TopicLosses.Loss("shop.commands", "shop", 1)));
         router.subscriptionsWaiting(Set.of("billing"));

@@ -1,6 +1,7 @@
 package io.tailrace.cli.verbs.recover;
 
 import io.tailrace.broker.client.KafkaErrors;
+import io.tailrace.broker.topic.RecordedRules;
 import io.tailrace.cli.options.MultiSourceOption;
 import io.tailrace.cli.options.ServerProbe;
 import io.tailrace.cli.output.ExitCodes;
@@ -128,7 +129,7 @@ public final class VerifyVerb extends Verb.WithOutput {
         TailraceConfig all = readConfig();
         VerifyRequest request = new VerifyRequest(
                 new TimeWindow(since, until),
-                all.router().routes(),
+                new RecordedRules(all).routesOrOwn(),
                 Set.copyOf(alsoTopics),
                 patience().orElseThrow(),
                 scan ? Long.MAX_VALUE : VerifyRequest.DEFAULT_SCAN_BYTES);

@@ -30,7 +30,7 @@ public final class ConfigReference {
                 ```
 
                 A verb reads the file that `--config` or the variable `TAILRACE_CONFIG` names. Without either, it looks for
-                `tailrace.yml`, and then for `.tailrace/dev/tailrace.yml`. Running parts reload `router.routes` and
+                `tailrace.yml`, and then for `.tailrace/dev/tailrace.yml`. Routers reload `router.routes` and
                 `router.retry` when the file changes. Other changes need a restart.
 
                 ## Checking a file

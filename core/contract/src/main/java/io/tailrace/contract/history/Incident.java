@@ -29,14 +29,12 @@ public record Incident(Cause cause, Instant since, Instant until) {
         FAILING,
         /** Rows became dead letters. The detail is the reason. */
         DEAD_LETTERS,
-        /** A router applied these rules. The detail is their digest, and the subject's name is its instance id. */
-        RULES,
         /** Overdue commands waited in a router for their source's engine. The detail is their {@code ce_source}. */
         AWAITS_SOURCE;
 
         /** Whether the incident is a state that holds until it ends, rather than one or more moments. */
         public boolean isState() {
-            return this == WAITING || this == FAILED || this == PAUSED || this == RULES || this == AWAITS_SOURCE;
+            return this == WAITING || this == FAILED || this == PAUSED || this == AWAITS_SOURCE;
         }
 
         /** How long a cause must be absent before its return is a new incident. */

@@ -37,7 +37,7 @@ public enum OperationsKey {
     PATTERN_CHANGE("pattern/", Count.BOUNDED),
     /** The generation of a topic up to which a source's lost rows were restored. */
     RECONCILED("reconciled/", Count.BOUNDED),
-    /** The rules that the routers follow, the digests of earlier ones, and what each running router's file states. */
+    /** The rules that the routers follow, the digests of earlier ones, and what each router's file states. */
     RULES("rules/", Count.BOUNDED),
     /** A schema's id in the registry. */
     SCHEMA("schema/", Count.BOUNDED),

@@ -30,7 +30,6 @@ public final class Activity {
     private static final OutcomeCounts ONE_DEAD_LETTER = new OutcomeCounts(0, 0, 1, Times.NONE, Times.NONE);
 
     private final Map<String, Supplier<Map<String, PauseKind>>> pausesByChannel = new ConcurrentHashMap<>();
-    private volatile List<Cause> rules = List.of();
     private volatile Supplier<List<String>> awaitedSources = List::of;
     private Counts counts = new Counts();
 
@@ -85,11 +84,6 @@ public final class Activity {
         awaitedSources = sources;
     }
 
-    /** Says by which rules a router decides from now on. */
-    public void appliesRules(String instanceId, String digest) {
-        rules = List.of(new Cause(Kind.RULES, new Subject("", instanceId), digest));
-    }
-
     /** Adds the counts to another activity, and starts again at zero. */
     public void moveTo(Activity other) {
         Counts taken = take();
@@ -103,9 +97,9 @@ public final class Activity {
         return taken;
     }
 
-    /** Returns the pauses, rules and waits that hold now. */
+    /** Returns the pauses and waits that hold now. */
     List<Cause> states() {
-        List<Cause> causes = new ArrayList<>(rules);
+        List<Cause> causes = new ArrayList<>();
         pausesByChannel.forEach((channel, pauses) -> pauses.get()
                 .forEach((name, kind) -> causes.add(new Cause(Kind.PAUSED, subject(channel, name), kind.text()))));
         awaitedSources.get().forEach(source -> causes.add(Cause.ofPart(Kind.AWAITS_SOURCE, source)));

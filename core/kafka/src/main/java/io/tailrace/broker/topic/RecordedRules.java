@@ -20,7 +20,7 @@ import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
  * org.apache.kafka.common.KafkaException} if the operations topic is unavailable.
  *
  * <p>That topic has the rules under {@code rules/current}, and an empty {@code rules/known/<digest>} for all rules that were
- * ever recorded. Each running router describes its own file in {@code rules/router/<id>}.
+ * ever recorded. Each router describes its own file in {@code rules/router/<id>}.
  */
 public record RecordedRules(TailraceConfig config) {
     private static final String PREFIX = OperationsKey.RULES.prefix();
@@ -34,9 +34,9 @@ public record RecordedRules(TailraceConfig config) {
     /**
      * What a router's own file states.
      *
-     * @param writtenAt by that router's clock
+     * @param writtenAt by that router's clock; long ago if the router has stopped
      */
-    public record RouterFile(String digest, List<String> sources, Instant writtenAt) {}
+    public record RouterFile(String digest, Instant writtenAt) {}
 
     /**
      * All entries at one moment.
@@ -71,9 +71,7 @@ public record RecordedRules(TailraceConfig config) {
             } else if (key.startsWith(ROUTER)) {
                 List<String> fields = List.of(value.split(" ", -1));
                 Instant writtenAt = Instant.ofEpochMilli(Long.parseLong(fields.get(0)));
-                files.put(
-                        key.substring(ROUTER.length()),
-                        new RouterFile(fields.get(1), fields.subList(2, fields.size()), writtenAt));
+                files.put(key.substring(ROUTER.length()), new RouterFile(fields.get(1), writtenAt));
             }
         });
         return new Entries(current(entries), known, files);
@@ -88,8 +86,8 @@ public record RecordedRules(TailraceConfig config) {
         new OperationsTopic(config).write(PREFIX, entries);
     }
 
-    public void writeFile(String router, RouterRules stated, Instant now) {
-        String value = now.toEpochMilli() + " " + stated.digest() + " " + String.join(" ", stated.sources());
+    public void writeFile(String router, RouterRules stated, Instant writtenAt) {
+        String value = writtenAt.toEpochMilli() + " " + stated.digest();
         new OperationsTopic(config).write(PREFIX + ROUTER, Map.of(router, value));
     }
 

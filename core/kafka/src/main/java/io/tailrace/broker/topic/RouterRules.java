@@ -19,6 +19,7 @@ import java.net.URLEncoder;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -29,13 +30,13 @@ import java.util.stream.Stream;
  * <p>Routers of two releases read each other's text, so a later release must write the same text for the same rules.
  *
  * @param contracts a digest of the contracts, their rounding and their encoding
- * @param sources the names of the sources in the file that stated the rules; they are no part of the {@link #digest}
+ * @param sources the names of the sources in the files that have stated the rules; they are no part of the {@link #digest}
  */
 public record RouterRules(RoutesConfig routes, RetryPolicy retry, String contracts, List<String> sources) {
     private static final int DIGITS = 16;
 
     public RouterRules {
-        sources = sources.stream().sorted().toList();
+        sources = sources.stream().distinct().sorted().toList();
     }
 
     /** Returns the rules that a configuration states. */
@@ -52,13 +53,36 @@ public record RouterRules(RoutesConfig routes, RetryPolicy retry, String contrac
         return new RouterRules(reloaded.routes(), reloaded.retry(), contracts, sources);
     }
 
-    /** Covers the parsed values, in no order, so a file's layout does not matter. */
+    /** Returns a copy that also has the other's sources. */
+    public RouterRules withSourcesOf(RouterRules other) {
+        return new RouterRules(
+                routes,
+                retry,
+                contracts,
+                Stream.concat(sources.stream(), other.sources.stream()).toList());
+    }
+
+    /** Has one half for the routes and one for the contracts. It covers the parsed values, in no order. */
     public String digest() {
-        return hash(lines());
+        return hash(lines("")) + "-" + contracts;
+    }
+
+    /**
+     * Whether these rules change the current ones, and bring back neither routes nor contracts that were replaced.
+     *
+     * @param known the digests of all rules that were ever recorded
+     */
+    public boolean isNewAfter(RouterRules current, Set<String> known) {
+        String routesHalf = hash(lines(""));
+        return !digest().equals(current.digest())
+                && (current.digest().startsWith(routesHalf)
+                        || known.stream().noneMatch(each -> each.startsWith(routesHalf)))
+                && (current.contracts.equals(contracts) || known.stream().noneMatch(each -> each.endsWith(contracts)));
     }
 
     String text() {
-        return Stream.concat(Stream.of(line(sources.toArray())), lines()).collect(Collectors.joining("\n"));
+        return Stream.concat(Stream.of(line(sources.toArray())), lines(contracts))
+                .collect(Collectors.joining("\n"));
     }
 
     /** Returns empty if the text has an unknown form. */
@@ -81,9 +105,9 @@ public record RouterRules(RoutesConfig routes, RetryPolicy retry, String contrac
         }
     }
 
-    private Stream<String> lines() {
+    private Stream<String> lines(String contractsHalf) {
         return Stream.concat(
-                Stream.of(line(routes.byDefault(), routes.audit(), routes.onDeadLetter(), text(retry), contracts)),
+                Stream.of(line(routes.byDefault(), routes.audit(), routes.onDeadLetter(), text(retry), contractsHalf)),
                 routes.rules().stream().map(RouterRules::text).sorted());
     }
 

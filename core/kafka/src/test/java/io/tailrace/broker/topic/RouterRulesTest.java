@@ -6,6 +6,7 @@ import io.tailrace.contract.config.ConfigReader;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -60,6 +61,24 @@ class RouterRulesTest {
 
         assertThat(all).extracting(RouterRules::digest).doesNotHaveDuplicates();
         all.forEach(each -> assertThat(RouterRules.parse(each.text())).contains(each));
+    }
+
+    @Test
+    void rulesAreNewOnlyIfNeitherHalfWasReplaced() {
+        RouterRules first = rules(List.of(), Map.of());
+        RouterRules current = withContracts(rules(List.of(ORDERS), Map.of()), "second");
+        RouterRules next = rules(List.of(INVOICES), Map.of());
+        Set<String> known = Set.of(first.digest(), current.digest());
+
+        assertThat(List.of(
+                        withContracts(next, "second"), withContracts(next, "third"), withContracts(current, "third")))
+                .allMatch(each -> each.isNewAfter(current, known));
+        assertThat(List.of(first, current, next, withContracts(first, "third")))
+                .noneMatch(each -> each.isNewAfter(current, known));
+    }
+
+    private static RouterRules withContracts(RouterRules rules, String contracts) {
+        return new RouterRules(rules.routes(), rules.retry(), contracts, rules.sources());
     }
 
     private static RouterRules rules(List<Map<String, Object>> rules, Map<String, Object> more) {

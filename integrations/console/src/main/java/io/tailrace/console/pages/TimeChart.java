@@ -108,7 +108,7 @@ final class TimeChart {
 
     static Ui.Tone tone(IncidentEntry incident) {
         return switch (incident.kind()) {
-            case STARTED, STOPPED, TOOK_OVER, RULES -> Ui.Tone.MUTED;
+            case STARTED, STOPPED, TOOK_OVER -> Ui.Tone.MUTED;
             case WAITING, PAUSED, FAILING, AWAITS_SOURCE -> Ui.Tone.WARN;
             case SILENT, FAILED, DEAD_LETTERS -> Ui.Tone.BAD;
         };

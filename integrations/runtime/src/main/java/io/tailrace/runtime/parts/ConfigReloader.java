@@ -179,7 +179,7 @@ public final class ConfigReloader implements AutoCloseable {
             SettingsLog.warnOfNew(running, running.with(router));
             running = running.with(router);
             LOG.info(
-                    "Routes changed: rules={} default={}; waiting rows use the new routes when they become due",
+                    "Routes changed: rules={} default={}; only a router applies them",
                     router.routes().rules().size(),
                     router.routes().byDefault().name().toLowerCase(Locale.ROOT));
         }

@@ -6,7 +6,6 @@ import io.tailrace.contract.Health;
 import io.tailrace.contract.Health.State;
 import io.tailrace.contract.Part;
 import io.tailrace.contract.StartRefused;
-import io.tailrace.contract.config.RouterConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -133,11 +132,6 @@ public final class MultiSourcePart implements Part {
 
     private static String oneLine(String detail) {
         return detail.lines().map(String::strip).collect(Collectors.joining("; "));
-    }
-
-    @Override
-    public void reload(RouterConfig changed) {
-        parts.values().forEach(part -> part.reload(changed));
     }
 
     /** Closes all instances in parallel, so that their stop timeouts do not add up. */

@@ -6,7 +6,6 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.tailrace.broker.topic.FittedPart;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.Part;
-import io.tailrace.contract.config.RouterConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.engine.CdcEngine;
 import io.tailrace.engine.EngineMetrics;
@@ -104,12 +103,6 @@ public enum PartType {
         @Override
         public Health health() {
             return executor.health();
-        }
-
-        @Override
-        public void reload(RouterConfig changed) {
-            executor.reload(changed);
-            upkeep.reload(changed);
         }
 
         @Override

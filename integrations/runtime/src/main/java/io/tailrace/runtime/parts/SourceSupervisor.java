@@ -4,7 +4,6 @@ import io.tailrace.contract.Health;
 import io.tailrace.contract.Health.State;
 import io.tailrace.contract.Part;
 import io.tailrace.contract.StartRefused;
-import io.tailrace.contract.config.RouterConfig;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -31,9 +30,6 @@ final class SourceSupervisor {
     // Guarded by this, because close may race with a restart.
     private Part part;
     private boolean closed;
-
-    /** The last reloaded settings. A replacement needs them, because it is created from the startup configuration. */
-    private @Nullable RouterConfig reloaded;
 
     /** Why the last start or the part failed; null after a successful start. */
     private volatile @Nullable String refusal;
@@ -87,9 +83,6 @@ final class SourceSupervisor {
                 }
                 next = factory.get();
                 part = next;
-                if (reloaded != null) {
-                    next.reload(reloaded);
-                }
             }
         } catch (StartRefused refused) {
             recordRefusal(previous, String.valueOf(refused.getMessage()));
@@ -151,11 +144,6 @@ final class SourceSupervisor {
     Health health() {
         String reason = refusal;
         return reason == null || isClosed() ? part().health() : new Health(State.FAILED, "refused: " + reason);
-    }
-
-    synchronized void reload(RouterConfig changed) {
-        part.reload(changed);
-        reloaded = changed;
     }
 
     /** Closes the part, which also aborts a start in progress. */

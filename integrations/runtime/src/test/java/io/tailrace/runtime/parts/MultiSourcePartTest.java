@@ -11,7 +11,6 @@ import io.tailrace.contract.Health;
 import io.tailrace.contract.Health.State;
 import io.tailrace.contract.Part;
 import io.tailrace.contract.StartRefused;
-import io.tailrace.contract.config.RouterConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.runtime.config.ConfigFile;
 import java.time.Duration;
@@ -100,21 +99,6 @@ class MultiSourcePartTest {
                 Map.of("shop", Health.ready(), "billing", new Health(State.READY, "inbound shop: topic orders waits")));
         assertThat(combined)
                 .isEqualTo(new Health(State.READY, "source billing is ready inbound shop: topic orders waits"));
-    }
-
-    /** A replacement is created from the startup configuration. */
-    @SuppressWarnings("ReferenceEquality") // The same instance must be passed on.
-    @Test
-    void reloadReachesAllPartsAndTheirReplacements() {
-        try (Part parts = parts()) {
-            parts.start();
-            RouterConfig changed = config().router();
-            parts.reload(changed);
-            assertThat(List.of(healthy.created.get(0), failing.created.get(0)))
-                    .allMatch(part -> part.reloaded == changed);
-            failing.created.get(0).health = new Health(State.FAILED, "it has said so");
-            await().until(() -> failing.created.size() > 1 && failing.created.get(1).reloaded == changed);
-        }
     }
 
     @Test
@@ -224,8 +208,6 @@ class MultiSourcePartTest {
 
     private static final class FakePart implements Part {
 
-        private volatile @Nullable RouterConfig reloaded;
-
         private final FakePartFactory factory;
         private final CountDownLatch closing = new CountDownLatch(1);
         private volatile Health health = new Health(State.NEW, "");
@@ -262,11 +244,6 @@ class MultiSourcePartTest {
         @Override
         public Health health() {
             return health;
-        }
-
-        @Override
-        public void reload(RouterConfig changed) {
-            reloaded = changed;
         }
 
         @Override

@@ -6,7 +6,6 @@ import static com.tngtech.archunit.core.domain.JavaClass.Predicates.assignableTo
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.type;
-import static com.tngtech.archunit.lang.conditions.ArchConditions.be;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.methods;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
@@ -14,7 +13,6 @@ import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.sli
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.base.DescribedPredicate;
-import com.tngtech.archunit.core.domain.AccessTarget;
 import com.tngtech.archunit.core.domain.AccessTarget.CodeUnitAccessTarget;
 import com.tngtech.archunit.core.domain.JavaAccess;
 import com.tngtech.archunit.core.domain.JavaClass;
@@ -22,8 +20,7 @@ import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.lang.ArchCondition;
 import com.tngtech.archunit.lang.ConditionEvents;
 import com.tngtech.archunit.lang.SimpleConditionEvent;
-import io.tailrace.contract.Part;
-import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.config.RouterConfig;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.ResultSet;
@@ -34,7 +31,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Test;
 
@@ -306,43 +302,21 @@ class ArchitectureTest {
                 .check(CLASSES);
     }
 
-    /** Parts that wrap other parts must implement reload too, in order to forward it. */
+    /** The routers follow the recorded routes, so no other part may judge by those of its file. */
     @Test
-    void readersOfReloadableKeysImplementReload() {
-        Set<String> reloaded = CLASSES.get(ROOT + "runtime.parts.ConfigReloader").getMethods().stream()
-                .filter(method -> method.getName().equals("withReloadableSettings"))
-                .flatMap(method -> method.getMethodCallsFromSelf().stream())
-                .map(JavaAccess::getTarget)
-                .filter(target -> !target.getOwner().isEquivalentTo(TailraceConfig.class)
-                        && !target.getName().equals("with"))
-                .map(AccessTarget::getFullName)
-                .collect(Collectors.toSet());
-        assertThat(reloaded).as("reloadable keys").hasSizeGreaterThanOrEqualTo(2);
-        DescribedPredicate<JavaClass> implementsReload = describe(
-                "a part that can be reloaded",
-                type -> type.isAssignableTo(Part.class)
-                        && type.getMethods().stream()
-                                .anyMatch(method -> method.getName().equals("reload")));
+    void partsReadRoutesOnlyThroughTheRecord() {
         noClasses()
                 .that(inMainCode())
-                // Verbs and the testing kit read the file once, and the proof writes it.
+                // Verbs and the testing kit explain a file, and the proof writes it.
                 .and()
                 .resideOutsideOfPackages(
                         ROOT + "contract..", ROOT + "runtime..", ROOT + "cli..", ROOT + "testing..", ROOT + "proof..")
-                .and(not(implementsReload))
                 .and()
-                .haveNameNotMatching(".*\\.(RouterRules|RecordedRules)")
+                .haveNameNotMatching(".*\\.(RouterRules|RecordedRules|UnusedRoutes|UnreadDestinations)")
                 .should()
-                .accessTargetWhere(describe(
-                        "the target is a reloadable key",
-                        access -> reloaded.contains(access.getTarget().getFullName())))
-                .check(CLASSES);
-        classes()
-                .that()
-                .resideInAPackage(ROOT + "runtime..")
-                .and()
-                .areAssignableTo(Part.class)
-                .should(be(implementsReload))
+                .callMethod(RouterConfig.class, "routes")
+                .orShould()
+                .callMethod(RouterConfig.class, "retry")
                 .check(CLASSES);
     }
 

@@ -51,6 +51,7 @@ class BackgroundWorkRulesTest {
             entry("broker.client.LoginRetryingProducer", "closing a producer may need the caller's lock"),
             entry("broker.client.SharedKafka", "a replaced client finishes its calls"),
             entry("broker.offsets.CheckpointWriter", "limits the time of the last save"),
+            entry("router.RulesKeeper", "limits the time of the last write"),
             entry("router.topology.OffsetLookups", "a slow lookup must not hold up the stream thread"),
             entry("broker.topic.TopicCreator", "the admin client's thread must not block on its own calls"),
             entry("connect.CaptureTask", "Connect polls only after the task's start has returned"),
@@ -73,6 +74,7 @@ class BackgroundWorkRulesTest {
     /** The classes that may create a latch, each with the event that it stands for. None of them is a stop. */
     private static final Map<String, String> LATCH_OWNERS = Map.of(
             "executor.ChannelWorkers", "the first check of the topics has ended",
+            "router.RulesKeeper", "a step has decided on the rules of the file",
             "cli.runtime.GracefulShutdown", "the main thread has closed everything");
 
     /** These modules drive or disturb the product from outside. */

@@ -1,0 +1,394 @@
+package io.tailrace.router;
+
+import io.tailrace.broker.client.KafkaErrors;
+import io.tailrace.broker.topic.RecordedRules;
+import io.tailrace.broker.topic.RecordedRules.Entries;
+import io.tailrace.broker.topic.RecordedRules.RouterFile;
+import io.tailrace.broker.topic.RouterRules;
+import io.tailrace.contract.BackgroundLoop;
+import io.tailrace.contract.Daemons;
+import io.tailrace.contract.Health;
+import io.tailrace.contract.StartRefused;
+import io.tailrace.contract.config.RouterConfig;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.router.routing.ReloadableRoutes;
+import io.tailrace.router.routing.RoutingTable;
+import io.tailrace.router.streams.RouterGroupMembership;
+import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.apache.kafka.common.KafkaException;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Makes a router follow the {@linkplain RecordedRules recorded rules}, and records those of its own file when they prevail.
+ * New rules prevail at once. Rules that were replaced prevail only when no running router <em>confirms</em> the record by
+ * having it in its file. See docs/design/router.md.
+ *
+ * <table>
+ * <caption>Races</caption>
+ * <tr><td>Two routers roll back at once</td><td>Each describes its file before it reads, so one sees both files</td></tr>
+ * <tr><td>Two routers record at once</td><td>Each reads again, and follows the later record</td></tr>
+ * <tr><td>A router has yet to join the group</td><td>It counts as running for a while after it describes its file</td></tr>
+ * </table>
+ *
+ * <p>Thread-safe. A step holds the lock while it waits for Kafka, so health, reloads and the shutdown do not take it.
+ */
+final class RulesKeeper {
+    private static final Logger LOG = LoggerFactory.getLogger(RulesKeeper.class);
+
+    /** How long a router counts as running before it is a member of the group. */
+    private static final Duration JOIN_TIME = Duration.ofSeconds(30);
+
+    /** How long the routers that confirm the record may all be away, so that a restart is no rollback. */
+    private static final Duration RESTART_TIME = Duration.ofSeconds(45);
+
+    private static final Duration INTERVAL = Duration.ofSeconds(5);
+    private static final Duration OVERRULED_INTERVAL = Duration.ofSeconds(2);
+    private static final Duration RELOAD_TIMEOUT = Duration.ofSeconds(5);
+    private static final Duration WITHDRAW_TIMEOUT = Duration.ofSeconds(2);
+
+    private static final String REMEDY =
+            ". Deploy the current file and contracts here, or complete the rollback on all routers";
+
+    /** @param pending reaches zero after the first step with these rules */
+    private record Stated(RouterRules rules, CountDownLatch pending) {}
+
+    private enum Role {
+        /** It has yet to read the record. */
+        STARTING,
+        ROUTING,
+        /** It cannot follow the record, and so takes no partitions. */
+        STANDBY
+    }
+
+    /** The best that can be said of some router that confirms the record. */
+    private enum Support {
+        MEMBER,
+        /** It has described its file recently, but is no member of the group yet. */
+        JOINING,
+        NONE
+    }
+
+    private final TailraceConfig config;
+    private final RecordedRules recorded;
+    private final Clock clock;
+    private final ReloadableRoutes routes;
+
+    private volatile Stated stated;
+    private volatile @Nullable BackgroundLoop loop;
+    private volatile @Nullable Instant describedAt;
+    private volatile boolean isWithdrawn;
+
+    /** Why the file's rules do not apply; empty if they do. */
+    private volatile String remark = "";
+
+    // Guarded by this.
+    private Role role = Role.STARTING;
+    private RouterRules inEffect;
+    private RouterRules lastRecord;
+    private Optional<String> digestOfLastRun = Optional.empty();
+
+    /** Since when each step has found no member of the group that confirms the record. */
+    private @Nullable Instant unconfirmedSince;
+
+    /** @throws StartRefused if the routes are invalid */
+    RulesKeeper(TailraceConfig config, Clock clock) {
+        this.config = config;
+        this.recorded = new RecordedRules(config);
+        this.clock = clock;
+        this.inEffect = RouterRules.of(config);
+        this.lastRecord = inEffect;
+        this.stated = new Stated(inEffect, new CountDownLatch(1));
+        this.routes = new ReloadableRoutes(compile(inEffect));
+    }
+
+    /** The routes in effect. Nothing may use them before {@link #start}. */
+    ReloadableRoutes routes() {
+        return routes;
+    }
+
+    /**
+     * Takes the first step on the caller's thread, and the later ones on the returned loop, which the caller stops.
+     *
+     * @param onChange gets the rules in effect, at first and whenever they change
+     * @param topology is switched on unless the router cannot follow the record
+     * @throws StartRefused if the rules are another service's
+     */
+    BackgroundLoop start(Consumer<RouterRules> onChange, TopologySwitch topology) {
+        step(onChange, topology, true);
+        BackgroundLoop started = BackgroundLoop.paced(
+                "tailrace-router-rules", OVERRULED_INTERVAL, () -> step(onChange, topology, false), e -> {
+                    if (e instanceof StartRefused refused) {
+                        topology.fail(refused);
+                    } else {
+                        LOG.warn(
+                                "Cannot compare the routers' rules, keeping the current ones: {}{}",
+                                e,
+                                KafkaErrors.advice(e));
+                    }
+                });
+        loop = started;
+        return started.startAfter(OVERRULED_INTERVAL);
+    }
+
+    /** Reads the record soon. */
+    void wake() {
+        BackgroundLoop current = loop;
+        if (current != null) {
+            current.wake();
+        }
+    }
+
+    /**
+     * Takes the rules of a changed file, and waits briefly for the decision. While Kafka is down, that comes later.
+     *
+     * @throws StartRefused if the routes are invalid
+     */
+    void reload(RouterConfig changed) {
+        Stated next = new Stated(stated.rules().with(changed), new CountDownLatch(1));
+        compile(next.rules());
+        stated = next;
+        wake();
+        try {
+            if (loop != null && !next.pending().await(RELOAD_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)) {
+                LOG.info("The changed routes wait until Kafka answers");
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    /** Adds to a ready router's health that its file is overruled. */
+    Health addTo(Health health) {
+        return health.equals(Health.ready()) ? new Health(health.state(), remark) : health;
+    }
+
+    /** Ends the time in which this router counts as running without being a member. Call it after the group is left. */
+    void withdraw() {
+        isWithdrawn = true;
+        Instant described = describedAt;
+        if (described == null || !isRecent(described)) {
+            return;
+        }
+        Thread writer = Daemons.start("tailrace-router-withdraw", () -> {
+            try {
+                synchronized (this) {
+                    recorded.writeFile(RouterGroupMembership.instanceIdPrefix(config), stated.rules(), Instant.EPOCH);
+                }
+            } catch (KafkaException e) {
+                LOG.debug("Other routers take this one for running until its entry is old", e);
+            }
+        });
+        try {
+            writer.join(WITHDRAW_TIMEOUT.toMillis());
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+        writer.interrupt();
+    }
+
+    private synchronized Duration step(Consumer<RouterRules> onChange, TopologySwitch topology, boolean isFirst) {
+        if (isWithdrawn) {
+            return INTERVAL;
+        }
+        Stated own = stated;
+        RouterRules before = inEffect;
+        try {
+            settle(own.rules(), own.pending().getCount() > 0);
+        } catch (KafkaException e) {
+            // After an outage, the other routers need time to come back.
+            unconfirmedSince = null;
+            throw e;
+        }
+        if (role == Role.ROUTING && (isFirst || !inEffect.equals(before) || !topology.isOn())) {
+            onChange.accept(inEffect);
+        }
+        own.pending().countDown();
+        if (role == Role.ROUTING) {
+            topology.switchOn();
+        } else {
+            topology.switchOff(remark);
+        }
+        return remark.isEmpty() ? INTERVAL : OVERRULED_INTERVAL;
+    }
+
+    /** @param isFresh whether the router has just started or reloaded with these rules */
+    private void settle(RouterRules own, boolean isFresh) {
+        String id = RouterGroupMembership.instanceIdPrefix(config);
+        if (describedAt == null) {
+            digestOfLastRun =
+                    Optional.ofNullable(recorded.read().files().get(id)).map(RouterFile::digest);
+        }
+        if (isFresh) {
+            describe(id, own);
+        }
+        Entries entries = recorded.read();
+        if (!entries.files().containsKey(id)) {
+            describe(id, own);
+        }
+        if (entries.current().isEmpty()) {
+            // If the topic was lost, an outdated file must not win by being the first.
+            recorded.write(lastRecord);
+            entries = recorded.read();
+        }
+        RouterRules current = entries.current().orElse(own);
+        if (role == Role.STARTING) {
+            requireSameService(own, current);
+            deleteFilesOfStoppedRouters(entries);
+        }
+        Support support = Support.MEMBER;
+        if (!own.digest().equals(current.digest())) {
+            Set<String> members = RouterGroupMembership.routers(config);
+            support = supportOf(current, entries, members);
+            boolean isAbandoned =
+                    countAbsence(support != Support.MEMBER && current.digest().equals(lastRecord.digest()))
+                            && (role == Role.STANDBY || members.contains(id));
+            // After a reboot of all routers, the outdated one may be the first.
+            boolean isChanged = role != Role.STARTING || !digestOfLastRun.equals(Optional.of(own.digest()));
+            boolean isDeployed =
+                    isFresh && (own.isNewAfter(current, entries.known()) || (isChanged && support == Support.NONE));
+            if (!isOtherService(own, current) && (isDeployed || isAbandoned)) {
+                describe(id, own);
+                recorded.write(own);
+                current = recorded.read().current().orElse(own);
+                support = Support.JOINING;
+            }
+        } else if (isFresh && !current.sources().containsAll(own.sources())) {
+            recorded.write(current.withSourcesOf(own));
+        }
+        if (own.digest().equals(current.digest())) {
+            unconfirmedSince = null;
+        }
+        lastRecord = current;
+        follow(current, own, support);
+    }
+
+    private Support supportOf(RouterRules current, Entries entries, Set<String> members) {
+        Map<String, RouterFile> confirming = new HashMap<>(entries.files());
+        confirming.values().removeIf(file -> !file.digest().equals(current.digest()));
+        if (!Collections.disjoint(confirming.keySet(), members)) {
+            return Support.MEMBER;
+        }
+        return confirming.values().stream().anyMatch(file -> isRecent(file.writtenAt()))
+                ? Support.JOINING
+                : Support.NONE;
+    }
+
+    /** Returns whether the absence has outlasted a restart. */
+    private boolean countAbsence(boolean isAbsent) {
+        Instant now = clock.instant();
+        Instant since = unconfirmedSince == null ? now : unconfirmedSince;
+        unconfirmedSince = isAbsent ? since : null;
+        return isAbsent && !now.isBefore(since.plus(RESTART_TIME));
+    }
+
+    private void follow(RouterRules current, RouterRules own, Support support) {
+        Optional<String> obstacle = obstacleTo(current, own);
+        if (obstacle.isEmpty()) {
+            route(current);
+            setRemark(
+                    own.digest().equals(current.digest())
+                            ? ""
+                            : "this router follows the routes that another router has recorded, and not those of its file"
+                                    + REMEDY);
+        } else if (support == Support.MEMBER || (support == Support.JOINING && role != Role.ROUTING)) {
+            role = Role.STANDBY;
+            setRemark("this router takes no partitions, because " + obstacle.get() + REMEDY);
+        } else {
+            route(role == Role.ROUTING ? inEffect : own);
+            setRemark("this router keeps the partitions only until another can take them, because " + obstacle.get()
+                    + REMEDY);
+        }
+    }
+
+    private void route(RouterRules rules) {
+        if (role != Role.ROUTING || !rules.digest().equals(inEffect.digest())) {
+            routes.set(compile(rules));
+            inEffect = rules;
+            role = Role.ROUTING;
+            LOG.info(
+                    "Routes in effect: rules={} digest={}",
+                    rules.routes().rules().size(),
+                    rules.digest());
+        }
+    }
+
+    private Optional<String> obstacleTo(RouterRules current, RouterRules own) {
+        if (!current.contracts().equals(own.contracts())) {
+            return Optional.of("the recorded rules have other contracts, contracts.rounding or encoded topics");
+        }
+        List<String> problems = new ArrayList<>();
+        compile(current, problems);
+        return problems.stream().findFirst().map("the recorded routes do not fit its configuration: %s"::formatted);
+    }
+
+    private void setRemark(String next) {
+        if (!next.isEmpty() && !next.equals(remark)) {
+            LOG.warn("The routers' files differ: {}", next);
+        }
+        remark = next;
+    }
+
+    private static boolean isOtherService(RouterRules own, RouterRules current) {
+        return !own.digest().equals(current.digest()) && Collections.disjoint(own.sources(), current.sources());
+    }
+
+    private void requireSameService(RouterRules own, RouterRules current) {
+        if (isOtherService(own, current)) {
+            throw new StartRefused(("The routers of the namespace %s follow the routes and contracts of a file with the"
+                            + " sources %s. This file has other rules and the sources %s, so it seems to belong to"
+                            + " another service. Give that service a namespace of its own. If the sources belong"
+                            + " together, or one replaces the other, list all of them under sources in this file.")
+                    .formatted(config.namespace(), current.sources(), own.sources()));
+        }
+    }
+
+    /** Instance ids may be new at each start. A standby writes its entry again. */
+    private void deleteFilesOfStoppedRouters(Entries entries) {
+        Map<String, RouterFile> old = new HashMap<>(entries.files());
+        old.values().removeIf(file -> isRecent(file.writtenAt()));
+        Set<String> stopped = old.keySet();
+        if (!stopped.isEmpty()) {
+            stopped.removeAll(RouterGroupMembership.routers(config));
+            recorded.deleteFiles(stopped);
+        }
+    }
+
+    private void describe(String id, RouterRules own) {
+        Instant now = clock.instant();
+        describedAt = now;
+        recorded.writeFile(id, own, now);
+    }
+
+    /** The time may come from a clock that is ahead. */
+    private boolean isRecent(Instant time) {
+        return Duration.between(time, clock.instant()).abs().compareTo(JOIN_TIME) < 0;
+    }
+
+    private RoutingTable compile(RouterRules rules) {
+        List<String> problems = new ArrayList<>();
+        RoutingTable table = compile(rules, problems);
+        if (!problems.isEmpty()) {
+            throw new StartRefused(problems);
+        }
+        return table;
+    }
+
+    private RoutingTable compile(RouterRules rules, List<String> problems) {
+        return RoutingTable.compile(
+                rules.routes(), rules.retry(), config.topicNames(), config.subscriptionNames(), problems);
+    }
+}

@@ -1,0 +1,210 @@
+package io.tailrace.router;
+
+import static io.tailrace.router.RouterWithTopics.KEYS;
+import static io.tailrace.router.RouterWithTopics.TIMEOUT;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.tailrace.contract.StartRefused;
+import io.tailrace.contract.config.ConfigReader;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.testkit.RealParts;
+import io.tailrace.testkit.Stack;
+import io.tailrace.testkit.TopicReader;
+import java.nio.file.Path;
+import java.time.Clock;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.CleanupMode;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Runs routers whose files differ. Each file routes the events {@code sales.*} to a topic that is named after the file. */
+@RealParts
+class OneSetOfRulesTest {
+    private static final List<String> FILES = List.of("v1", "v2", "v3");
+
+    @TempDir(cleanup = CleanupMode.ALWAYS)
+    Path state;
+
+    private final Map<String, OutboxRouter> routers = new HashMap<>();
+    private Stack stack;
+    private int batches;
+
+    @BeforeEach
+    void useStack(Stack given) {
+        stack = given;
+    }
+
+    @AfterEach
+    void stopRouters() {
+        routers.values().forEach(OutboxRouter::close);
+    }
+
+    @Test
+    @Tag("ci")
+    void routerWithAStaleFileFollowsTheOtherUntilTheRollbackIsComplete() {
+        start("a", "v1");
+        start("b", "v2");
+        awaitReady();
+        await().atMost(TIMEOUT).until(this::isOverruled);
+        assertRoutesTo("v2");
+
+        reload("b", "v3");
+        stop("a");
+        start("a", "v1");
+        awaitReady();
+        assertRoutesTo("v3");
+        assertThat(routers.get("a").health().detail()).contains("not those of its file");
+
+        reload("b", "v1");
+        await().atMost(TIMEOUT).until(() -> !isOverruled());
+        assertRoutesTo("v1");
+    }
+
+    @Test
+    @Tag("long")
+    void rollbackWinsWithItsLastRestartAndAStragglerDoesNotUndoIt() {
+        start("a", "v1");
+        stop("a");
+        start("a", "v2");
+        start("b", "v2");
+        awaitReady();
+
+        stop("a");
+        start("a", "v1");
+        assertRoutesTo("v2");
+        stop("b");
+        start("c", "v1");
+        await().atMost(TIMEOUT).until(() -> !isOverruled());
+        assertRoutesTo("v1");
+
+        start("b", "v2");
+        awaitReady();
+        assertRoutesTo("v1");
+
+        List.of("a", "b", "c").forEach(this::stop);
+        start("d", "v2");
+        assertRoutesTo("v2");
+    }
+
+    @Test
+    @Tag("long")
+    void restartIsNoRollbackButTheEndOfTheCurrentRoutersIs() {
+        start("a", "v1");
+        start("b", "v2");
+        awaitReady();
+
+        stop("b");
+        awaitReady();
+        assertRoutesTo("v2");
+        stop("a");
+        start("a", "v1");
+        assertRoutesTo("v2");
+        start("b", "v2");
+        awaitReady();
+        assertRoutesTo("v2");
+
+        stop("b");
+        await().atMost(TIMEOUT.multipliedBy(2))
+                .until(() -> routers.get("a").health().isReady() && !isOverruled());
+        assertRoutesTo("v1");
+    }
+
+    @Test
+    @Tag("long")
+    void routerOfAnotherServiceIsRefusedButASourceCanBeReplaced() {
+        start("a", "v1");
+        assertThatThrownBy(() -> start("b", "v2", "billing"))
+                .isInstanceOf(StartRefused.class)
+                .hasMessageContainingAll("[shop]", "[billing]", "namespace of its own");
+        stop("b");
+        assertRoutesTo("v1");
+
+        stop("a");
+        start("a", "v1", "billing");
+        stop("a");
+        start("a", "v2", "billing");
+        assertRoutesTo("v2");
+    }
+
+    private void start(String id, String file) {
+        start(id, file, "shop");
+    }
+
+    private void start(String id, String file, String source) {
+        OutboxRouter router = new OutboxRouter(config(id, file, source), new SimpleMeterRegistry(), Clock.systemUTC());
+        routers.put(id, router);
+        router.start();
+    }
+
+    private void reload(String id, String file) {
+        routers.get(id).reload(config(id, file, "shop").router());
+    }
+
+    private void stop(String id) {
+        routers.remove(id).close();
+    }
+
+    private void awaitReady() {
+        await().atMost(TIMEOUT)
+                .until(() ->
+                        routers.values().stream().allMatch(each -> each.health().isReady()));
+    }
+
+    /** Whether some router says that it does not follow its own file. */
+    private boolean isOverruled() {
+        return routers.values().stream().anyMatch(each -> each.health().detail().contains("not those of its file"));
+    }
+
+    private void assertRoutesTo(String file) {
+        String batch = "batch" + batches++ + "-";
+        try (RouterInputWriter input =
+                RouterInputWriter.nonTransactional(stack.bootstrapServers(), stack.namespace())) {
+            for (int key = 0; key < KEYS; key++) {
+                input.event(batch + key, "sales.changed", "k" + key);
+            }
+        }
+        List<String> topics = await().pollInterval(Duration.ofMillis(300))
+                .atMost(TIMEOUT)
+                .until(
+                        () -> FILES.stream()
+                                .map(this::topicOf)
+                                .filter(stack.topics()::contains)
+                                .flatMap(topic -> stack.reader().read(topic).stream())
+                                .filter(record -> String.valueOf(TopicReader.header(record, "ce_id"))
+                                        .startsWith(batch))
+                                .map(ConsumerRecord::topic)
+                                .toList(),
+                        found -> found.size() == KEYS);
+        assertThat(topics).containsOnly(topicOf(file));
+    }
+
+    private String topicOf(String file) {
+        return stack.namespace() + "." + file;
+    }
+
+    private TailraceConfig config(String id, String file, String source) {
+        return ConfigReader.readOrThrow(Map.of(
+                "namespace", stack.namespace(),
+                "source", Map.of("database", source, "user", "tailrace"),
+                "kafka", Map.of("bootstrap-servers", stack.bootstrapServers()),
+                "topics", Map.of("partitions", TestRouters.PARTITIONS, "replication", 1, "min-insync-replicas", 1),
+                "router",
+                        Map.of(
+                                "instance-id", id,
+                                "state-directory", state.resolve(id).toString(),
+                                "routes",
+                                        Map.of(
+                                                "rules",
+                                                List.of(Map.of("pattern", "sales.*", "topic", topicOf(file)))))));
+    }
+}
