@@ -489,7 +489,7 @@ public final class ConfigKeys {
                     ValueType.oneOf(From.class),
                     From.EARLIEST,
                     "Where a new subscription starts to read, like Kafka's `auto.offset.reset`. With"
-                            + " `earliest`, the subscription handles every event that its topics still hold. With"
+                            + " `earliest`, the subscription handles every event that the raw topic retains. With"
                             + " `latest`, it handles only the events that arrive after its first start.")
             .unless(DECLARED_BY_HANDLER));
     static final ConfigKey<Integer> SUBSCRIPTION_WORKERS = add(ConfigKey.of(

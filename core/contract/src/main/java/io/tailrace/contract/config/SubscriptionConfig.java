@@ -34,7 +34,7 @@ public record SubscriptionConfig(
 
     /** The start position of a subscription that has never run. */
     public enum From {
-        /** The oldest event retained in the topics. */
+        /** The oldest event that the raw topic retains. */
         EARLIEST,
         /** The next event to be published. */
         LATEST
