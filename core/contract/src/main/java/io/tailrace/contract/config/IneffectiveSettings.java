@@ -96,19 +96,6 @@ public final class IneffectiveSettings {
                 warnings.add(key + " routes nothing: it has no topic and router.routes.default is none, so "
                         + rule.pattern() + " becomes dead letters; give the rule a topic");
             }
-            checkPartitionKey(key, rule);
-        }
-    }
-
-    /** Subscriptions read the destination too, so the ordering key has no effect on them either. */
-    private void checkPartitionKey(String key, Rule rule) {
-        for (SubscriptionConfig subscription : config.subscriptions()) {
-            if (rule.partitionKey().splitsOrderingKeys()
-                    && subscription.events().stream().anyMatch(pattern -> mayOverlap(rule.pattern(), pattern))) {
-                warnings.add(
-                        "%s.partition-key is %s, so the subscription %s can get the events of one ordering key out of order; remove the setting if their order matters"
-                                .formatted(key, rule.partitionKey(), subscription.name()));
-            }
         }
     }
 

@@ -58,12 +58,6 @@ public record PartitionKey(String text, String header) implements Comparable<Par
         return header.isEmpty();
     }
 
-    /** Whether the value usually differs between the events of one ordering key, which a tenant does not. */
-    public boolean splitsOrderingKeys() {
-        return List.of(HeaderName.CE_ID.key(), HeaderName.CE_CORRELATIONID.key(), HeaderName.CE_USERID.key())
-                .contains(header);
-    }
-
     @Override
     public int compareTo(PartitionKey other) {
         return text.compareTo(other.text);

@@ -169,7 +169,7 @@ class NamedSettingsTest {
     }
 
     @Test
-    void namesPartitionKeyThatCostsASubscriptionItsOrder() {
+    void acceptsAnyPartitionKeyBesideASubscription() {
         assertThat(warnings(
                         "router.routes.rules",
                         List.of(
@@ -178,9 +178,7 @@ class NamedSettingsTest {
                                 Map.of("pattern", "clicks.*", "partition-key", "row-id")),
                         "subscriptions.billing.events",
                         List.of("sales.order", "stock.*")))
-                .singleElement()
-                .asString()
-                .contains("rules[0].partition-key is row-id", "billing", "out of order");
+                .isEmpty();
     }
 
     @Test
