@@ -1,13 +1,16 @@
 package io.tailrace.operations.trace;
 
+import io.tailrace.broker.subscription.Enrollment;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.event.StoredEvent;
+import io.tailrace.contract.header.CommitTime;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.name.RowName;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.PayloadForm;
+import io.tailrace.contract.route.RoutePattern;
 import io.tailrace.operations.ExpiryRecord;
 import io.tailrace.operations.OperatorDatabase;
 import io.tailrace.operations.RowState;
@@ -20,6 +23,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.UUID;
+import java.util.function.Function;
 import java.util.stream.Stream;
 
 /** The events and commands that have one id, while a lookup gathers their facts. Not thread-safe. */
@@ -114,24 +118,51 @@ final class FoundRows {
         }
     }
 
-    /** @param state for a subscription whose inbox lacks the id */
-    void addSubscriptions(TailraceConfig config, RowFacts row, RowState state) {
-        OptionalInt version = row.copies.stream()
+    /**
+     * @param enrollments gives that of a subscription for the row's source. Without one, the configured patterns count.
+     * @param state for a subscription whose inbox lacks the id
+     */
+    void addSubscriptions(
+            TailraceConfig config, Function<String, Optional<Enrollment>> enrollments, RowFacts row, RowState state) {
+        OptionalInt declared = row.copies.stream()
                 .flatMapToInt(copy -> copy.headers().intValue(HeaderName.CE_EVENTVERSION).stream())
                 .findFirst();
         row.header(HeaderName.CE_TYPE)
                 .flatMap(name -> RowName.event(name).name())
                 .ifPresent(name -> {
+                    int version = name.version(declared).orElse(1);
                     for (SubscriptionConfig each : config.subscriptions()) {
                         if (!row.channels.containsKey(each.name())
                                 && row.copies.stream().noneMatch(copy -> each.skipsAsHistory(copy.headers()))
-                                && each.takes(name, name.version(version).orElse(1))) {
+                                && enrollments
+                                        .apply(each.name())
+                                        .map(enrollment -> takes(enrollment, RoutePattern.matching(name, version), row))
+                                        .orElseGet(() -> each.takes(name, version))) {
                             boolean isSkipped = inboxRows.contains(List.of(row.source, each.name()))
                                     && !row.channel(row.kind).progress.state().isDead();
                             row.channel(each.name()).progress = RowProgress.of(isSkipped ? RowState.SKIPPED : state);
                         }
                     }
                 });
+    }
+
+    /** Whether a matching pattern ended after the event's commit, and began before its delivery. An unknown time fits. */
+    private static boolean takes(Enrollment enrollment, List<String> matching, RowFacts row) {
+        long committed = row.copies.stream()
+                .flatMapToLong(copy -> CommitTime.of(copy.headers()).stream())
+                .findFirst()
+                .orElse(0);
+        Instant delivered = row.channel(row.kind).steps.values().stream()
+                .filter(step -> step.kind() == RowTrace.Step.Kind.DELIVERED)
+                .map(RowTrace.Step::at)
+                .findFirst()
+                .orElse(Instant.MAX);
+        return matching.stream()
+                .flatMap(pattern -> Stream.ofNullable(enrollment.spans().get(pattern)))
+                .filter(span ->
+                        committed <= span.until().map(Instant::toEpochMilli).orElse(Long.MAX_VALUE))
+                .anyMatch(span -> span.fromEarliest()
+                        || span.since().filter(delivered::isBefore).isEmpty());
     }
 
     RowFacts row(String source, String kind) {

@@ -3,6 +3,8 @@ package io.tailrace.operations.trace;
 import io.tailrace.broker.client.KafkaClients;
 import io.tailrace.broker.deadletter.DeadLetterIds;
 import io.tailrace.broker.offsets.GroupProgress;
+import io.tailrace.broker.subscription.Enrollment;
+import io.tailrace.broker.subscription.Enrollments;
 import io.tailrace.contract.Deadline;
 import io.tailrace.contract.config.ContractsConfig;
 import io.tailrace.contract.config.SourceConfig;
@@ -29,6 +31,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.TopicAuthorizationException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -50,6 +53,7 @@ public final class RowLookup implements AutoCloseable {
     private boolean knowsAllWaiting;
     private @Nullable List<DeadLetter> deadLetters;
     private @Nullable Map<String, List<ExpiryRecord.Expiry>> expiries;
+    private @Nullable Map<Enrollments.Key, Enrollment> enrollments;
     private @Nullable TopicSearch search;
 
     RowLookup(
@@ -194,6 +198,27 @@ public final class RowLookup implements AutoCloseable {
                         found.addExpiry(expiry, config.eachSource().get(0).ceSource()));
     }
 
+    private Optional<Enrollment> enrollment(String subscription, String ceSource) {
+        if (enrollments == null) {
+            enrollments = Map.of();
+            gaps.attempt(Gaps.KAFKA, () -> enrollments = readEnrollments());
+        }
+        return enrollments.entrySet().stream()
+                .filter(each -> each.getKey().subscription().equals(subscription)
+                        && config.namespace().source(each.getKey().source()).equals(ceSource))
+                .map(Map.Entry::getValue)
+                .findAny();
+    }
+
+    private Map<Enrollments.Key, Enrollment> readEnrollments() {
+        try {
+            return new Enrollments(config).readAll();
+        } catch (TopicAuthorizationException e) {
+            // The rest of a trace needs no right to the operations topic.
+            return Map.of();
+        }
+    }
+
     private void forEachSource(Consumer<TableRows> read) {
         config.eachSource()
                 .forEach(source -> gaps.attempt(source.ceSource(), () -> read.accept(tables.apply(source.source()))));
@@ -233,7 +258,11 @@ public final class RowLookup implements AutoCloseable {
                             .anyMatch(source -> source.ceSource().equals(row.source));
             RowFacts.Channel own = row.channel(row.kind);
             if (row.kind.equals(Topics.EVENTS)) {
-                found.addSubscriptions(config, row, isRead ? RowState.UNRECORDED : RowState.UNKNOWN);
+                found.addSubscriptions(
+                        config,
+                        name -> enrollment(name, row.source),
+                        row,
+                        isRead ? RowState.UNRECORDED : RowState.UNKNOWN);
             } else if (isRead && own.progress.state() == RowState.UNKNOWN) {
                 own.progress = own.progress.with(RowState.UNKNOWN, RowProgress.NOT_IN_TABLE);
             }

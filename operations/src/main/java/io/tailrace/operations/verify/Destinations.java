@@ -67,7 +67,9 @@ final class Destinations {
      */
     List<String> former(Fact event) {
         if (isReceived(event)) {
-            return List.of();
+            return Stream.of(topics.inboundEvents())
+                    .filter(topic -> !isAudited(event) && recordedSince.containsKey(topic))
+                    .toList();
         }
         Set<String> expected = of(event);
         boolean isRouteKnown = isAudited(event)
@@ -80,10 +82,12 @@ final class Destinations {
                 .toList();
     }
 
-    /** Whether the fact is a record of an event that came from another service. */
+    /** Whether the fact is a record of an event that came from another service. In the stream, only those count as copies. */
     boolean isReceived(Fact fact) {
         return fact.kind() == Fact.Kind.RAW_RECEIVED
-                || (fact.isCopy() && fact.topic().equals(topics.inboundEvents()));
+                || (fact.isCopy()
+                        && List.of(topics.subscriptionStream(), topics.inboundEvents())
+                                .contains(fact.topic()));
     }
 
     boolean isAudited(Fact event) {
@@ -101,7 +105,8 @@ final class Destinations {
     void addRoutesOf(Fact event) {
         for (String topic : of(event)) {
             if (current.add(topic)) {
-                all.add(topic);
+                // Received events go there while some subscription still reads the destinations.
+                all.add(topic.equals(topics.subscriptionStream()) ? topics.inboundEvents() : topic);
             }
         }
     }
@@ -109,7 +114,7 @@ final class Destinations {
     /** Returns the topics to which today's routes send an event. */
     Set<String> of(Fact event) {
         if (event.kind() == Fact.Kind.RAW_RECEIVED) {
-            return Set.of(topics.inboundEvents());
+            return Set.of(topics.subscriptionStream());
         }
         return routed.computeIfAbsent(new Event(event.name(), event.version()), any -> {
             Set<String> found = new TreeSet<>();
@@ -120,9 +125,10 @@ final class Destinations {
 
     /** Whether today's routes send an event of the window to this topic. */
     boolean isCurrent(String topic) {
-        return current.contains(topic);
+        return current.contains(topic) || topic.equals(topics.subscriptionStream());
     }
 
+    /** Leaves out the stream, which is always read. */
     List<String> all() {
         return List.copyOf(all);
     }

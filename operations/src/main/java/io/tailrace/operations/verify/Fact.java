@@ -99,7 +99,7 @@ record Fact(
         RAW_MOVED,
         /** Like {@link #RAW}, for an event of another service, which no route applies to. */
         RAW_RECEIVED,
-        /** A record of a destination, with its {@link Content}. */
+        /** A record of a destination, or that of a received event in the stream, with its {@link Content}. */
         COPY,
         /** Like {@link #COPY}, for an event that {@link EventResender} sent again. */
         RESENT_COPY,
@@ -111,10 +111,8 @@ record Fact(
         HISTORY,
         /** The audit feed says that the raw record at this location was {@link SentTo} its destinations. */
         AUDIT,
-        /** Stands in for a record that compaction or retention has removed from a destination. It has no partition or offset. */
-        REMOVED_COPY,
-        /** Like {@link #REMOVED_COPY}, where an executor may still have the record in its memory. */
-        REMOVED_UNREAD,
+        /** A record of the subscriptions' stream that has the address of the fact's channel. */
+        ADDRESSED,
         /** A record that the router or an executor has yet to finish. */
         UNREAD,
         /** A row in a state store of the router, with its {@link StoreKey}. */

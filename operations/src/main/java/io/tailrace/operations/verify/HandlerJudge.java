@@ -6,7 +6,6 @@ import io.tailrace.operations.verify.Finding.Fault;
 import io.tailrace.operations.verify.VerifyReport.Gap;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -14,6 +13,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
@@ -37,17 +37,12 @@ final class HandlerJudge {
 
     /** Returns the fact that puts the id into the window for this channel, or else that of its unfinished row. */
     Optional<Fact> subject(String channel, List<Fact> facts) {
-        SubscriptionHistory subscription = context.subscriptions().get(channel);
-        return facts.stream()
+        Stream<Fact> candidates = channel.equals(Topics.COMMANDS)
+                ? facts.stream().filter(fact -> fact.channel().equals(channel) && (fact.isRow() || fact.isRaw()))
+                : passages(channel, facts).stream();
+        return candidates
                 .filter(fact -> context.isInWindow(fact.time()))
-                .filter(fact -> subscription == null
-                        ? fact.channel().equals(channel) && (fact.isRow() || fact.isRaw())
-                        : fact.isCopy() && subscription.takes(fact))
                 .findFirst()
-                .or(() -> subscription == null
-                        ? Optional.empty()
-                        : RemovedCopies.find(context, facts)
-                                .filter(fact -> context.isInWindow(fact.time()) && subscription.takes(fact)))
                 .or(() -> facts.stream()
                         .filter(fact ->
                                 fact.kind() == Kind.UNFINISHED && fact.channel().equals(channel))
@@ -67,21 +62,15 @@ final class HandlerJudge {
         }
         List<Fact> own =
                 facts.stream().filter(fact -> fact.channel().equals(channel)).toList();
-        SubscriptionHistory subscription = context.subscriptions().get(channel);
+        boolean isInbox = !channel.equals(Topics.COMMANDS);
         if (row == null) {
-            return subscription == null || subject.kind() == Kind.UNFINISHED
-                    ? Outcome.cleared(channel, facts, "no longer in the table")
-                    : judgeWithoutRow(channel, subject, facts, subscription);
+            return isInbox && subject.kind() != Kind.UNFINISHED
+                    ? judgeWithoutRow(channel, subject, facts)
+                    : Outcome.cleared(channel, facts, "no longer in the table");
         }
         Optional<Fact> unread = Fact.first(own, Kind.UNREAD)
-                .or(() -> subscription == null ? Optional.empty() : unreadCopy(channel, subject, facts))
-                // A recovery has published the event again, and it has yet to pass the router.
-                .or(() -> facts.stream()
-                        .filter(fact -> subject.kind() == Kind.UNFINISHED
-                                && subscription != null
-                                && fact.kind() == Kind.UNREAD
-                                && fact.channel().equals(Topics.EVENTS))
-                        .findFirst());
+                .or(() -> unreadInStream(channel, facts))
+                .or(() -> isInbox && subject.kind() == Kind.UNFINISHED ? unreadByRouter(facts) : Optional.empty());
         return switch (row.status()) {
             case "COMPLETED" -> Outcome.of(channel, Verdict.DELIVERED);
             case "CANCELLED" -> Outcome.cleared(channel, facts, "");
@@ -103,7 +92,7 @@ final class HandlerJudge {
      * @param known the contents of the row's event; empty if it is no longer stored
      */
     List<Outcome> judgeShared(String channel, Fact subject, List<Fact> facts, HandledRow row, Set<Fact.Content> known) {
-        List<Fact> owed = owedCopies(channel, facts);
+        List<Fact> owed = owedEvents(channel, facts);
         Set<? extends Fact.Detail> handled = known.isEmpty() ? presumeHandled(owed, row) : known;
         List<Fact> inWindow =
                 owed.stream().filter(copy -> context.isInWindow(copy.time())).toList();
@@ -126,16 +115,17 @@ final class HandlerJudge {
         return outcomes;
     }
 
-    /** Gives each copy the content of its raw record, because a route may encode the payload. */
-    private List<Fact> owedCopies(String channel, List<Fact> facts) {
-        SubscriptionHistory subscription =
-                Objects.requireNonNull(context.subscriptions().get(channel));
-        Map<Long, Fact.Detail> contents = new HashMap<>();
-        Fact.select(facts, Kind.RAW).forEach(raw -> contents.put(raw.identity(), raw.detail()));
-        return facts.stream()
-                .filter(fact -> fact.isCopy() && fact.identity() != Fact.ANY && contents.containsKey(fact.identity()))
-                .filter(copy -> subscription.takes(copy) && subscription.dutyFor(copy) == SubscriptionHistory.Duty.OWED)
-                .map(copy -> copy.with(Objects.requireNonNull(contents.get(copy.identity()))))
+    /** Returns one passage of each event whose raw record is known, with the content of that record. */
+    private List<Fact> owedEvents(String channel, List<Fact> facts) {
+        List<Fact> owed = passages(channel, facts).stream()
+                .filter(passage -> subscriber(channel).owes(passage, facts))
+                .toList();
+        return Fact.select(facts, Kind.RAW).stream()
+                .filter(raw -> raw.identity() != Fact.ANY)
+                .flatMap(raw -> owed.stream()
+                        .filter(passage -> passage.identity() == raw.identity())
+                        .limit(1)
+                        .map(passage -> passage.with(raw.detail())))
                 .toList();
     }
 
@@ -170,6 +160,9 @@ final class HandlerJudge {
                     .map(gap -> Outcome.unknown(channel, gap, subject.time()))
                     .orElseGet(() -> Outcome.unread(channel, unread.get(), subject.time()));
         }
+        if (isInbox && mayHaveUnreadPast(channel)) {
+            return Outcome.beforeStream(channel, subject.time());
+        }
         // An action on the row, such as a replay, also travels through the WAL.
         if (context.engineGap().isPresent()) {
             return Outcome.beforeEngine(channel, context.engineGap().get(), subject.time());
@@ -191,7 +184,7 @@ final class HandlerJudge {
                         : "is pending, but the router does not hold it, and all its records have been read");
     }
 
-    private Outcome judgeWithoutRow(String channel, Fact subject, List<Fact> facts, SubscriptionHistory subscription) {
+    private Outcome judgeWithoutRow(String channel, Fact subject, List<Fact> facts) {
         // The database has lost the row that a discard had cancelled.
         if (Fact.select(facts, Kind.CLEARED).stream()
                 .anyMatch(cleared -> cleared.channel().equals(channel))) {
@@ -201,76 +194,65 @@ final class HandlerJudge {
         if (gap.isPresent()) {
             return Outcome.unknown(channel, gap.get(), subject.time());
         }
-        Optional<Fact> unread = unreadCopy(channel, subject, facts);
-        Optional<Fact> passed = facts.stream()
-                .filter(fact -> fact.isCopy() && offset(channel, fact) != null)
-                .findFirst()
-                .or(() -> Optional.of(subject)
-                        .filter(any -> !subject.isCopy() && subscription.hasBegunToRead(subject.topic())));
+        Subscriber subscriber = subscriber(channel);
         // That can last for good, so such a row must not keep upkeep's window open.
-        if (passed.isEmpty() && !subscription.hasBegunToRead(subject.topic())) {
-            return Outcome.waiting(channel, "until the subscription begins to read " + subject.topic());
+        if (subscriber.enrollment().isEmpty()) {
+            return Outcome.waiting(channel, "until an executor has enrolled the subscription");
         }
-        if (unread.isPresent() || passed.isEmpty()) {
-            return Outcome.unread(channel, unread.orElse(subject), subject.time());
+        if (!subscriber.readsStream()) {
+            return Outcome.beforeStream(channel, subject.time());
         }
-        // Even a subscription that starts at the earliest event owes none that had expired by then.
-        boolean hadExpired = !subject.isCopy()
-                && !context.coverageOf(subject.topic()).isCompacted()
-                && subscription.isYoungerThan(subject.time());
-        boolean isOlder = hadExpired || subscription.skipsAsHistory(facts);
-        return switch (isOlder ? SubscriptionHistory.Duty.PREDATES : subscription.dutyFor(passed.get())) {
-            case PREDATES ->
-                Outcome.noted(channel, null, "older than the subscription or its pattern, and so not counted");
-            case DEFERRED ->
-                Outcome.waiting(
-                        channel,
-                        "for an executor with the matching pattern to go back, because those without it have read on");
-            case DISPUTED ->
-                Outcome.unknown(
-                        channel,
-                        new Gap(
-                                "the executor of %s that started last lacks a pattern of this configuration, and has passed events that match it. Verify with the executors' file, or give them the pattern"
-                                        .formatted(channel),
-                                true),
-                        subject.time());
-            case DOUBTFUL ->
-                Outcome.unknown(
-                        channel,
-                        new Gap(
-                                "%1$s passed the event between the removal of a pattern and the return of a part of it, and did not go back. If it should handle the event, run: tailrace reconcile --subscription %1$s --since <time>"
-                                        .formatted(channel),
-                                true),
-                        subject.time());
-            case OWED ->
-                Outcome.wrong(
-                        Finding.of(
-                                channel,
-                                passed.get(),
-                                Fault.SKIPPED,
-                                subject.isCopy()
-                                        ? "the subscription has passed %s, but has no inbox row"
-                                                .formatted(passed.get().location())
-                                        : "has no inbox row, and compaction or retention has removed it from "
-                                                + subject.topic(),
-                                0),
-                        0);
-        };
+        Optional<Fact> unread = unreadInStream(channel, facts).or(() -> unreadByRouter(facts));
+        if (unread.isPresent()) {
+            return Outcome.unread(channel, unread.get(), subject.time());
+        }
+        return passages(channel, facts).stream()
+                .filter(passage -> subscriber.owes(passage, facts))
+                .findFirst()
+                .map(passage -> skipped(channel, passage))
+                .orElseGet(() ->
+                        Outcome.noted(channel, null, "older than the subscription or its pattern, and so not counted"));
     }
 
-    /** A group without an offset for a partition has not begun to read it, or reads the event in another topic. */
-    private Optional<Fact> unreadCopy(String channel, Fact subject, List<Fact> facts) {
-        if (!subject.isCopy() && subject.kind() != Kind.UNFINISHED) {
-            return Optional.of(subject).filter(removed -> removed.kind() == Kind.REMOVED_UNREAD);
-        }
-        return facts.stream()
-                .filter(Fact::isCopy)
-                .filter(copy -> copy.offset() >= Objects.requireNonNullElse(offset(channel, copy), Long.MAX_VALUE))
+    private static Outcome skipped(String channel, Fact passage) {
+        String evidence = passage.kind() == Kind.ADDRESSED
+                ? "the subscription has passed %s, but has no inbox row"
+                : "the router has passed %s, but the subscription has no inbox row and no record in its stream";
+        return Outcome.wrong(Finding.of(channel, passage, Fault.SKIPPED, evidence.formatted(passage.location()), 0), 0);
+    }
+
+    private Subscriber subscriber(String channel) {
+        return Objects.requireNonNull(context.subscribers().get(channel));
+    }
+
+    private List<Fact> passages(String channel, List<Fact> facts) {
+        return subscriber(channel)
+                .passages(facts, context.blindSpot(Topics.EVENTS).isEmpty());
+    }
+
+    /** A group that has offsets but no enrollment still reads the destinations. */
+    private boolean mayHaveUnreadPast(String channel) {
+        Subscriber subscriber = subscriber(channel);
+        return subscriber.enrollment().isPresent()
+                ? !subscriber.readsStream()
+                : !context.finishedBy(channel).isEmpty();
+    }
+
+    /** A group without an offset for a partition has not begun to read it. */
+    private Optional<Fact> unreadInStream(String channel, List<Fact> facts) {
+        Map<TopicPartition, Long> finished = context.finishedBy(channel);
+        return Fact.select(facts, Kind.ADDRESSED).stream()
+                .filter(fact -> fact.channel().equals(channel)
+                        && fact.offset()
+                                >= finished.getOrDefault(new TopicPartition(fact.topic(), fact.partition()), 0L))
                 .findFirst();
     }
 
-    private @Nullable Long offset(String channel, Fact copy) {
-        return context.finishedBy(channel).get(new TopicPartition(copy.topic(), copy.partition()));
+    /** A recovery or an operator has sent the event again, and the router has yet to address it. */
+    private static Optional<Fact> unreadByRouter(List<Fact> facts) {
+        return Fact.select(facts, Kind.UNREAD).stream()
+                .filter(fact -> fact.channel().equals(Topics.EVENTS))
+                .findFirst();
     }
 
     private Outcome missing(String channel, Fact subject, HandledRow row, Fault fault, String evidence) {

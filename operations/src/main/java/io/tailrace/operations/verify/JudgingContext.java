@@ -16,6 +16,7 @@ import org.apache.kafka.common.TopicPartition;
  * @param coverage of each topic that was read
  * @param blindSpots by channel, the first reason why a row that Kafka holds might not have been seen
  * @param finished by channel, the offsets below which its executors had finished before any topic was read
+ * @param subscribers by name, with their enrollments from before any topic was read
  * @param engineGap present if the engine has not passed the rows
  * @param horizon see {@link io.tailrace.broker.topic.Horizon}
  */
@@ -27,7 +28,7 @@ record JudgingContext(
         Map<String, Coverage> coverage,
         Map<String, Gap> blindSpots,
         Map<String, Map<TopicPartition, Long>> finished,
-        Map<String, SubscriptionHistory> subscriptions,
+        Map<String, Subscriber> subscribers,
         Optional<Gap> engineGap,
         Optional<Instant> horizon) {
 

@@ -56,6 +56,12 @@ record Outcome(
         return new Outcome(channel, Verdict.WAITING, "waiting to be read from " + record.topic(), null, null, 0, since);
     }
 
+    /** The event may be among those that a subscription reads before its stream. */
+    static Outcome beforeStream(String channel, long since) {
+        return new Outcome(
+                channel, Verdict.WAITING, "waiting until the subscription has caught up", null, null, 0, since);
+    }
+
     /** The row may still be on its way through the WAL. */
     static Outcome beforeEngine(String channel, Gap gap, long since) {
         return new Outcome(channel, Verdict.WAITING, "", gap, null, 0, since);

@@ -7,6 +7,8 @@ import io.tailrace.broker.store.RawRecord;
 import io.tailrace.broker.store.RowState;
 import io.tailrace.broker.store.StoredRow;
 import io.tailrace.broker.store.StoredRowPrefix;
+import io.tailrace.broker.subscription.Enrollment;
+import io.tailrace.broker.subscription.Enrollments;
 import io.tailrace.broker.topic.PartitionHistory;
 import io.tailrace.broker.topic.RecordedDestinations;
 import io.tailrace.contract.config.TailraceConfig;
@@ -37,6 +39,7 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.AuthorizationException;
@@ -44,10 +47,10 @@ import org.apache.kafka.common.errors.AuthorizationException;
 /**
  * Turns the topics of one source into facts.
  *
- * <p>Rows move while the topics are read, so the order matters. The groups' offsets come first. The topics follow in
- * the direction in which rows travel, and each one's end is taken only when its turn comes. A row leaves one place and
- * reaches the next in one transaction, or before an offset is committed. So a row that has left a topic that was
- * already read is found in a later one, or in a record beyond the offsets. Single use.
+ * <p>Rows move while the topics are read, so the order matters. The enrollments and the groups' offsets come first. The
+ * topics follow in the direction in which rows travel, and each one's end is taken only when its turn comes. A row leaves
+ * one place and reaches the next in one transaction, or before an offset is committed. So a row that has left a topic that
+ * was already read is found in a later one, or in a record beyond the offsets. Single use.
  */
 final class TopicEvidence {
 
@@ -68,7 +71,7 @@ final class TopicEvidence {
     private final Map<String, Gap> blindSpots = new HashMap<>();
 
     private final Map<String, Map<TopicPartition, Long>> finishedByExecutors = new HashMap<>();
-    private final Map<String, SubscriptionHistory> histories = new LinkedHashMap<>();
+    private final Map<String, Subscriber> subscribers = new LinkedHashMap<>();
     private final Map<String, Long> foreignRecords = new TreeMap<>();
 
     TopicEvidence(TailraceConfig config, WindowReader reader, VerifyRound round, Destinations destinations) {
@@ -81,21 +84,15 @@ final class TopicEvidence {
         this.destinations = destinations;
         this.partitions = PartitionHistory.readIfAllowed(config);
         this.deletedRaw = new DeletedRawRecords(ceSource, partitions);
-        config.subscriptions()
-                .forEach(each -> histories.put(
-                        each.name(),
-                        new SubscriptionHistory(
-                                each,
-                                config.source().name(),
-                                group(each.name()),
-                                topics.redelivery(each.name()),
-                                config.retention())));
     }
 
     /** @param beforeTopics gets the topics through which rows move, in their order, once the groups' offsets are read */
     void read(Consumer<List<String>> beforeTopics) {
-        Map<TopicPartition, Long> routed =
-                reader.finishedBy(config.namespace().routerApplicationId(), (partition, metadata) -> {});
+        Map<String, Enrollment> enrollments = readEnrollments();
+        config.subscriptions()
+                .forEach(each -> subscribers.put(
+                        each.name(), new Subscriber(each, Optional.ofNullable(enrollments.get(each.name())))));
+        Map<TopicPartition, Long> routed = reader.finishedBy(config.namespace().routerApplicationId());
         List<String> handled = config.channels().stream()
                 .filter(each -> !each.equals(Topics.EVENTS))
                 .toList();
@@ -118,6 +115,7 @@ final class TopicEvidence {
         handled.forEach(channel -> readUnread(topics.redelivery(channel), channel, finishedBy(channel)));
         readOperations();
         readAuditFeed();
+        readStream();
         destinations.all().forEach(this::readDestination);
     }
 
@@ -131,7 +129,7 @@ final class TopicEvidence {
                 coverage,
                 blindSpots,
                 finishedByExecutors,
-                histories,
+                subscribers,
                 engineGap,
                 horizon);
     }
@@ -153,11 +151,18 @@ final class TopicEvidence {
         return config.namespace().executorGroup(channel, config.source().name());
     }
 
+    private Map<String, Enrollment> readEnrollments() {
+        try {
+            return config.subscriptions().isEmpty() ? Map.of() : new Enrollments(config).read();
+        } catch (AuthorizationException e) {
+            // Reading the operations topic reports that.
+            return Map.of();
+        }
+    }
+
     private Map<TopicPartition, Long> readOffsets(String channel) {
         try {
-            SubscriptionHistory history = histories.get(channel);
-            return reader.finishedBy(
-                    group(channel), history == null ? (partition, metadata) -> {} : history::addCommit);
+            return reader.finishedBy(group(channel));
         } catch (AuthorizationException e) {
             blindSpots.put(
                     channel,
@@ -283,27 +288,29 @@ final class TopicEvidence {
 
     /** After a long outage, an old row's record may lie in a topic that is otherwise read only for the window. */
     private void readUnreadBeforeWindow(Map<TopicPartition, Long> routed) {
-        readUnreadBeforeWindow(topics.rawCommands(), Topics.COMMANDS, routed);
-        for (String channel : histories.keySet()) {
-            finishedBy(channel).keySet().stream()
-                    .map(TopicPartition::topic)
-                    .distinct()
-                    .filter(topic -> round.hasOlderRows(channel) && !topic.equals(topics.redelivery(channel)))
-                    .forEach(topic -> readUnreadBeforeWindow(topic, channel, finishedBy(channel)));
-        }
-    }
-
-    private void readUnreadBeforeWindow(String topic, String channel, Map<TopicPartition, Long> finished) {
-        read(new Range(topic, 0, finished, false), List.of(channel), record -> {
-            if (record.timestamp() < round.readFrom()) {
-                Headers headers = KafkaHeaders.fromKafka(record.headers());
-                fact(Kind.UNREAD, headers.text(HeaderName.SUBSCRIPTION).orElse(channel), record, headers)
-                        .ifPresent(round::add);
+        readUnreadBeforeWindow(topics.rawCommands(), Topics.COMMANDS, routed, headers -> true);
+        subscribers.forEach((channel, subscriber) -> {
+            if (round.hasOlderRows(channel) && subscriber.readsStream()) {
+                readUnreadBeforeWindow(
+                        topics.subscriptionStream(), channel, finishedBy(channel), subscriber::isAddressed);
             }
         });
     }
 
-    /** The topic is compacted, and says since when subscriptions exist, so all of it is read. */
+    private void readUnreadBeforeWindow(
+            String topic, String channel, Map<TopicPartition, Long> finished, Predicate<Headers> isWanted) {
+        read(new Range(topic, 0, finished, false), List.of(channel), record -> {
+            if (record.timestamp() < round.readFrom()) {
+                Headers headers = KafkaHeaders.fromKafka(record.headers());
+                if (isWanted.test(headers)) {
+                    fact(Kind.UNREAD, headers.text(HeaderName.SUBSCRIPTION).orElse(channel), record, headers)
+                            .ifPresent(round::add);
+                }
+            }
+        });
+    }
+
+    /** The topic is compacted, and a destination may have been recorded long ago, so all of it is read. */
     private void readOperations() {
         String accepted = VerifyRecords.acceptedPrefix(config);
         read(new Range(topics.operations(), 0, Map.of(), false), config.channels(), record -> {
@@ -325,9 +332,6 @@ final class TopicEvidence {
                 }
             } else if (key.startsWith(OperationsKey.CLEARED.prefix())) {
                 addDiscard(key.split("/", -1), record);
-            } else {
-                String value = Bytes.of(record.value()).utf8();
-                histories.values().forEach(history -> history.add(key, value, record.timestamp()));
             }
         });
     }
@@ -336,7 +340,7 @@ final class TopicEvidence {
     private void addDiscard(String[] key, ConsumerRecord<byte[], byte[]> record) {
         if (key.length > 2
                 && record.timestamp()
-                        >= (histories.containsKey(key[1]) ? round.readInboxStateFrom(key[1]) : round.readFrom())
+                        >= (subscribers.containsKey(key[1]) ? round.readInboxStateFrom(key[1]) : round.readFrom())
                 && !Bytes.of(record.value()).utf8().split(" by=", 2)[0].contains("subscription forgotten")) {
             addEnd(Kind.CLEARED, key[1], key[2], record);
             if (ExpiryRecord.matches(record)) {
@@ -374,6 +378,23 @@ final class TopicEvidence {
                     destinations.addRoutesOf(fact);
                     sentTo.forEach(destinations::add);
                 });
+                noteHistory(record, headers);
+            }
+        });
+    }
+
+    /** The stream is the destination of a received event. For any other event, its record there is no delivery. */
+    private void readStream() {
+        read(window(topics.subscriptionStream(), true), List.copyOf(subscribers.keySet()), record -> {
+            Headers headers = KafkaHeaders.fromKafka(record.headers());
+            subscribers.forEach((channel, subscriber) -> {
+                if (subscriber.isAddressed(headers)) {
+                    fact(Kind.ADDRESSED, channel, record, headers).ifPresent(round::add);
+                }
+            });
+            if (Received.of(headers).isPresent()) {
+                addCopy(record, headers);
+                noteHistory(record, headers);
             }
         });
     }
@@ -384,15 +405,18 @@ final class TopicEvidence {
             if (headers.text(HeaderName.CE_ID).isEmpty() && round.contains(record.timestamp())) {
                 foreignRecords.merge(topic, 1L, Long::sum);
             }
-            boolean isResent = headers.text(HeaderName.LATE).isPresent()
-                    && headers.text(HeaderName.REPLAY_ID).isEmpty();
-            fact(isResent ? Kind.RESENT_COPY : Kind.COPY, Topics.EVENTS, record, headers)
-                    .ifPresent(fact -> round.add(fact.with(Fact.Content.of(headers, fact.version(), record.value()))));
-            noteHistory(record, headers);
-            if (record.value() == null || record.value().length == 0) {
-                fact(Kind.EMPTY_COPY, Topics.EVENTS, record, headers).ifPresent(round::add);
-            }
+            addCopy(record, headers);
         });
+    }
+
+    private void addCopy(ConsumerRecord<byte[], byte[]> record, Headers headers) {
+        boolean isResent = headers.text(HeaderName.LATE).isPresent()
+                && headers.text(HeaderName.REPLAY_ID).isEmpty();
+        fact(isResent ? Kind.RESENT_COPY : Kind.COPY, Topics.EVENTS, record, headers)
+                .ifPresent(fact -> round.add(fact.with(Fact.Content.of(headers, fact.version(), record.value()))));
+        if (record.value() == null || record.value().length == 0) {
+            fact(Kind.EMPTY_COPY, Topics.EVENTS, record, headers).ifPresent(round::add);
+        }
     }
 
     private void noteHistory(ConsumerRecord<byte[], byte[]> record, Headers headers) {

@@ -26,6 +26,7 @@ final class TopicOrder {
                 .filter(channel -> !channel.equals(Topics.EVENTS))
                 .forEach(channel -> all.add(topics.redelivery(channel)));
         all.add(topics.auditFeed());
+        all.add(topics.subscriptionStream());
         all.addAll(destinations.all());
         return all;
     }

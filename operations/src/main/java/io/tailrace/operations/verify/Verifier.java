@@ -305,14 +305,13 @@ public final class Verifier {
         JudgingContext context = topics.context(engineGap, horizon());
         // A topic that cannot be read may hide a double, or rows that nothing else names.
         config.channels().forEach(channel -> context.blindSpot(channel).ifPresent(tally::add));
-        RemovedCopies removed = new RemovedCopies(context, reader);
         progress.stage("comparing");
         LongAdder judged = new LongAdder();
         return withTables(tables -> {
             try (SharedIds shared = new SharedIds(config, round, tables, progress)) {
                 round.drain(facts -> {
                     Map<UUID, List<Fact>> byId = facts.stream().collect(Collectors.groupingBy(Fact::id));
-                    judgeBatch(round, byId, StoredPayload.read(tables, facts), tables, context, removed, shared)
+                    judgeBatch(round, byId, StoredPayload.read(tables, facts), tables, context, shared)
                             .forEach((id, outcomes) ->
                                     tally.add(round, id, outcomes, accepted(byId.getOrDefault(id, List.of()))));
                     judged.add(byId.size());
@@ -350,7 +349,6 @@ public final class Verifier {
             Map<UUID, StoredPayload> payloads,
             Tables tables,
             JudgingContext context,
-            RemovedCopies removed,
             SharedIds shared)
             throws SQLException {
         EventJudge events = new EventJudge(context, config.topicNames().rawEvents());
@@ -371,8 +369,7 @@ public final class Verifier {
         for (String channel : config.channels()) {
             if (!channel.equals(Topics.EVENTS)) {
                 Map<UUID, Fact> subjects = new HashMap<>();
-                byId.forEach((id, facts) -> handlers.subject(channel, facts)
-                        .ifPresent(fact -> subjects.put(id, removed.markIfUnread(channel, fact))));
+                byId.forEach((id, facts) -> handlers.subject(channel, facts).ifPresent(fact -> subjects.put(id, fact)));
                 List<UUID> open = subjects.keySet().stream()
                         .filter(id -> !HandlerJudge.wasCompleted(channel, byId.getOrDefault(id, List.of())))
                         .toList();

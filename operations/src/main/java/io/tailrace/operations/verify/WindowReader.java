@@ -15,7 +15,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
-import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.ToLongBiFunction;
 import org.apache.kafka.clients.admin.Admin;
@@ -55,19 +54,14 @@ final class WindowReader implements AutoCloseable {
      * @param since epoch milliseconds; a record written at this time or later would have been read
      * @param gap why an earlier one might not
      */
-    record Coverage(boolean exists, long since, Gap gap, boolean isCompacted) {
+    record Coverage(boolean exists, long since, Gap gap) {
 
         private static final Gap NONE = new Gap("", true);
-        static final Coverage COMPLETE = new Coverage(true, Long.MIN_VALUE, NONE, false);
-        static final Coverage NO_TOPIC = new Coverage(false, Long.MIN_VALUE, NONE, false);
+        static final Coverage COMPLETE = new Coverage(true, Long.MIN_VALUE, NONE);
+        static final Coverage NO_TOPIC = new Coverage(false, Long.MIN_VALUE, NONE);
 
         static Coverage none(String cause, boolean isLasting) {
-            return new Coverage(true, Long.MAX_VALUE, new Gap(cause, isLasting), false);
-        }
-
-        /** Whether the topic was read, but its retention or compaction may have removed a record of this time. */
-        boolean mayHaveRemoved(long time) {
-            return time < since && since != Long.MAX_VALUE;
+            return new Coverage(true, Long.MAX_VALUE, new Gap(cause, isLasting));
         }
 
         Optional<Gap> gapAt(long time) {
@@ -126,12 +120,9 @@ final class WindowReader implements AutoCloseable {
     }
 
     /** Returns the offsets below which a group has finished. Those of an open transaction do not count yet. */
-    Map<TopicPartition, Long> finishedBy(String group, BiConsumer<TopicPartition, String> metadataReader) {
+    Map<TopicPartition, Long> finishedBy(String group) {
         Map<TopicPartition, Long> offsets = new HashMap<>();
-        AdminCalls.committedOffsets(admin, group).forEach((partition, at) -> {
-            offsets.put(partition, at.offset());
-            metadataReader.accept(partition, at.metadata());
-        });
+        AdminCalls.committedOffsets(admin, group).forEach((partition, at) -> offsets.put(partition, at.offset()));
         return offsets;
     }
 
@@ -151,13 +142,6 @@ final class WindowReader implements AutoCloseable {
     /** Returns the first retained offset of each partition. */
     Map<TopicPartition, Long> logStarts(String topic) {
         return AdminCalls.listOffsets(admin, AdminCalls.listPartitions(admin, List.of(topic)), OffsetSpec.earliest());
-    }
-
-    /** Returns the first offset at or after a time in each partition, or its end. */
-    Map<TopicPartition, Long> offsetsAt(String topic, long time) {
-        return starts(
-                AdminCalls.listOffsets(admin, AdminCalls.listPartitions(admin, List.of(topic)), OffsetSpec.latest()),
-                time);
     }
 
     /**
@@ -326,11 +310,7 @@ final class WindowReader implements AutoCloseable {
         String cause = compactedUntil > trimmedUntil
                 ? "topic %s is compacted, so a record may have been replaced. Verify within its min.compaction.lag.ms"
                 : "topic %s no longer retains the whole window. Choose a later --since";
-        return new Coverage(
-                true,
-                Math.max(trimmedUntil, compactedUntil),
-                new Gap(cause.formatted(topic), true),
-                compactedUntil > trimmedUntil);
+        return new Coverage(true, Math.max(trimmedUntil, compactedUntil), new Gap(cause.formatted(topic), true));
     }
 
     private static String setting(Config settings, String name, String fallback) {

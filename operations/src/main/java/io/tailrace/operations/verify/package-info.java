@@ -9,9 +9,9 @@
  *
  * <ol>
  *   <li>the rows of the window, without their payloads;
- *   <li>the committed offsets of the router and the executors;
- *   <li>the raw topics, the router's changelogs, the dead letters, the retry and redelivery topics, the audit feed and
- *       the destinations, each from the start of the window to its end;
+ *   <li>the subscriptions' enrollments, and the committed offsets of the router and the executors;
+ *   <li>the raw topics, the router's changelogs, the dead letters, the retry and redelivery topics, the audit feed, the
+ *       subscriptions' stream and the destinations, each from the start of the window to its end;
  *   <li>the status of the commands and inbox rows that it has met, except commands that it found completed in step 1;
  *   <li>for each event that was captured without a payload, whether its row has one;
  *   <li>for each inbox row that may stand for another event with the same id, that event.
@@ -21,7 +21,8 @@
  * them. Otherwise each pause would add records to the topics that follow.
  *
  * <p>The audit feed tells where an event was sent, but only the destination proves that it arrived. Without an audit
- * record, one copy in any destination counts.
+ * record, one copy in any destination counts. A subscription is judged without the destinations, by its enrollment, the
+ * stream and its inbox.
  *
  * <p>Some reads go beyond the window. The operations topic is read whole, for its discarded and accepted rows. If an
  * event of a subscription seems wrong, so are the subscriptions' dead letters and the router's waiting rows. Rows that

@@ -2,10 +2,12 @@ package io.tailrace.operations.verify;
 
 import static io.tailrace.contract.name.Topics.EVENTS;
 import static io.tailrace.operations.verify.Facts.BEFORE_WINDOW;
+import static io.tailrace.operations.verify.Facts.INBOUND;
 import static io.tailrace.operations.verify.Facts.IN_WINDOW;
 import static io.tailrace.operations.verify.Facts.LEGACY;
 import static io.tailrace.operations.verify.Facts.RAW_EVENTS;
 import static io.tailrace.operations.verify.Facts.SALES;
+import static io.tailrace.operations.verify.Facts.STREAM;
 import static io.tailrace.operations.verify.Facts.UNTIL;
 import static io.tailrace.operations.verify.Facts.XID;
 import static io.tailrace.operations.verify.Facts.audit;
@@ -89,7 +91,7 @@ class EventJudgeTest {
             event("uncaptured, if a topic cannot be read", row()).withUnreadableTopicOf(EVENTS).is("unknown"),
             event("without a trace, if a topic cannot be read", row(), raw()).withUnreadableTopicOf(EVENTS).is("unknown"),
             event("audited, if a topic cannot be read", row(), raw(), audit(SALES)).withUnreadableTopicOf(EVENTS).is("unknown"),
-            event("audited, and perhaps compacted away", row(), raw(), audit(SALES)).afterCompactionOf(SALES).is("unknown"),
+            event("audited, and perhaps expired or compacted away", row(), raw(), audit(SALES)).afterRetentionOf(SALES).is("unknown"),
             event("without a trace, and older than its destination's retention", row(), raw()).afterRetentionOf(SALES).is("unknown"),
             event("sent to a former destination that was deleted", row(), raw(), audit(LEGACY)).withoutTopic(LEGACY).is("unknown"),
             event("of a moved table, whose records have no id", row(), raw(Kind.RAW_MOVED)).is("unknown"),
@@ -128,6 +130,11 @@ class EventJudgeTest {
                     row(), secondRow, copy(), raw().second(), unread(RAW_EVENTS).second()).is("delivered", "waiting"),
             event("emitted by two transactions",
                     raw(), copy(), raw().second().inTransaction(XID + 1), copy().second()).is("delivered", "delivered"),
+            event("received, and in the stream", raw(Kind.RAW_RECEIVED), audit(STREAM), copy().in(STREAM)).is("delivered"),
+            event("received while a subscription read the destinations",
+                    raw(Kind.RAW_RECEIVED), audit(INBOUND), copy().in(STREAM), copy().in(INBOUND)).is("delivered"),
+            event("the same, after that topic was deleted", raw(Kind.RAW_RECEIVED), audit(INBOUND)).is("unknown"),
+            event("received, and the stream was deleted", audit(STREAM)).withoutTopic(STREAM).is("missing: not-delivered"),
             event("received again after a restore",
                     row(), raw(Kind.RAW_RECEIVED), copy(), raw(Kind.RAW_RECEIVED).second().at(IN_WINDOW + 1), copy().second())
                     .is("delivered", "delivered"),

@@ -15,6 +15,8 @@ final class Facts {
     static final String RAW_EVENTS = "shop.raw-events";
     static final String RAW_COMMANDS = "shop.raw-commands";
     static final String SALES = "shop.events.sales";
+    static final String STREAM = "shop.subscription-stream";
+    static final String INBOUND = "shop.inbound-events";
     static final String LEGACY = "orders";
 
     static final long SINCE = 1_000_000;
@@ -70,6 +72,11 @@ final class Facts {
 
     static Facts copy(Kind kind) {
         return new Facts(kind).in(SALES).content(1);
+    }
+
+    /** The event's record for {@link #BILLING}. */
+    static Facts addressed() {
+        return record(Kind.ADDRESSED, STREAM).of(BILLING);
     }
 
     static Facts ofTable(Kind kind) {

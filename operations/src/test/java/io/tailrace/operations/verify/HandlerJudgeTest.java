@@ -5,11 +5,16 @@ import static io.tailrace.contract.config.SubscriptionConfig.From.LATEST;
 import static io.tailrace.contract.name.Topics.COMMANDS;
 import static io.tailrace.operations.verify.Facts.BEFORE_WINDOW;
 import static io.tailrace.operations.verify.Facts.BILLING;
+import static io.tailrace.operations.verify.Facts.IN_WINDOW;
+import static io.tailrace.operations.verify.Facts.LEGACY;
 import static io.tailrace.operations.verify.Facts.OFFSET;
 import static io.tailrace.operations.verify.Facts.RAW_COMMANDS;
 import static io.tailrace.operations.verify.Facts.RAW_EVENTS;
 import static io.tailrace.operations.verify.Facts.SALES;
+import static io.tailrace.operations.verify.Facts.SINCE;
+import static io.tailrace.operations.verify.Facts.STREAM;
 import static io.tailrace.operations.verify.Facts.UNTIL;
+import static io.tailrace.operations.verify.Facts.addressed;
 import static io.tailrace.operations.verify.Facts.audit;
 import static io.tailrace.operations.verify.Facts.copy;
 import static io.tailrace.operations.verify.Facts.deadLetter;
@@ -19,12 +24,13 @@ import static io.tailrace.operations.verify.Facts.raw;
 import static io.tailrace.operations.verify.Facts.record;
 import static io.tailrace.operations.verify.Facts.row;
 import static io.tailrace.operations.verify.Facts.stored;
+import static io.tailrace.operations.verify.Facts.tombstone;
 import static io.tailrace.operations.verify.Facts.unread;
 
+import io.tailrace.contract.name.Topics;
 import io.tailrace.operations.verify.Fact.Kind;
 import io.tailrace.operations.verify.HandledRow.Wait;
 import java.util.List;
-import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.TestFactory;
@@ -85,17 +91,21 @@ class HandlerJudgeTest {
     @TestFactory
     List<DynamicTest> eventsWithAnInboxRow() {
         return List.of(
-            event("handled", copy()).withRow(COMPLETED).is("delivered"),
-            event("twice in its topic, which the inbox makes harmless", copy(), copy()).withRow(COMPLETED).is("delivered"),
-            event("handled, and compacted away since", audit(SALES)).afterCompactionOf(SALES).withRow(COMPLETED).is("delivered"),
-            event("cancelled", copy()).withRow(CANCELLED).is("discarded"),
-            event("dead", copy(), deadLetter().of(BILLING)).withRow(DEAD).is("dead"),
-            event("dead, with only another channel's dead letter", copy(), deadLetter()).withRow(DEAD).is("missing: no-dead-letter"),
-            event("in the router's store for a retry", copy(), stored().of(BILLING)).withRow(PENDING).is("waiting"),
-            event("failed, before its executor has committed its offset", copy()).withSubscriptionAt(OFFSET).withRow(PENDING).is("waiting"),
-            event("behind an earlier row", copy()).withRow(pending(Wait.BEHIND)).is("waiting"),
-            event("pending, and passed by all parts", copy()).withRow(PENDING).is("missing: not-dispatched"),
-            event("pending with a dead letter, after a failover", copy(), deadLetter().of(BILLING)).withRow(PENDING).is("missing: not-dispatched"),
+            event("handled", addressed()).withRow(COMPLETED).is("delivered"),
+            event("twice in the stream, which the inbox makes harmless", addressed(), addressed()).withRow(COMPLETED).is("delivered"),
+            event("handled in the catch-up", audit(SALES)).withRow(COMPLETED).is("delivered"),
+            event("cancelled", addressed()).withRow(CANCELLED).is("discarded"),
+            event("dead", addressed(), deadLetter().of(BILLING)).withRow(DEAD).is("dead"),
+            event("dead, with only another channel's dead letter", addressed(), deadLetter()).withRow(DEAD).is("missing: no-dead-letter"),
+            event("in the router's store for a retry", addressed(), stored().of(BILLING)).withRow(PENDING).is("waiting"),
+            event("failed, before its executor has committed its offset", addressed()).withSubscriptionAt(OFFSET).withRow(PENDING).is("waiting"),
+            event("behind an earlier row", addressed()).withRow(pending(Wait.BEHIND)).is("waiting"),
+            event("failed, and unread in a range of the catch-up", raw()).duringCatchUp().withRow(PENDING).is("waiting"),
+            event("failed, and unread by a group without an enrollment", raw()).withoutEnrollment().withRow(PENDING).is("waiting"),
+            event("old, and Kafka has lost the whole subscription",
+                    unfinished().of(BILLING)).withoutEnrollment().withoutOffsets().withRow(PENDING).is("missing: not-dispatched"),
+            event("pending, and passed by all parts", addressed()).withRow(PENDING).is("missing: not-dispatched"),
+            event("pending with a dead letter, after a failover", addressed(), deadLetter().of(BILLING)).withRow(PENDING).is("missing: not-dispatched"),
             event("old, and in the router's store behind an earlier row",
                     unfinished().of(BILLING), stored().of(BILLING)).withRow(pending(Wait.BEHIND)).is("waiting"),
             event("old, and lost together with the earlier row", unfinished().of(BILLING)).withRow(pending(Wait.BEHIND)).is("missing: not-dispatched"),
@@ -105,24 +115,47 @@ class HandlerJudgeTest {
     @TestFactory
     List<DynamicTest> eventsWithoutAnInboxRow() {
         return List.of(
-            event("of another pattern", copy().named("stock.counted")).isNotJudged(),
+            event("of another pattern", raw().named("stock.counted"), audit(SALES).named("stock.counted")).isNotJudged(),
+            event("addressed to another subscription", addressed().of("mail")).isNotJudged(),
+            event("only in a destination", copy()).isNotJudged(),
             event("not yet delivered", row(), raw(), unread(RAW_EVENTS)).isNotJudged(),
-            event("not yet read", copy()).withSubscriptionAt(OFFSET).is("waiting"),
-            event("before the subscription's first start", copy()).beforeSubscriptionBegins().is("waiting"),
-            event("passed", copy()).withSubscriptionAt(OFFSET + 1).is("missing: skipped"),
-            event("the same, if a topic cannot be read", copy()).withUnreadableTopicOf(BILLING).is("unknown"),
-            event("passed by executors that lack the pattern", copy()).withExecutorsTaking("stock.*").is("unknown"),
-            event("discarded, and the row lost in a failover", copy(), discard().of(BILLING)).is("discarded"),
+            event("waiting in the router", raw(), stored()).isNotJudged(),
+            event("refused by the router", raw(), deadLetter()).isNotJudged(),
+            event("refused, and discarded", raw(), tombstone(), discard()).isNotJudged(),
+            event("perhaps refused", raw()).withUnreadableTopicOf(Topics.EVENTS).isNotJudged(),
+            event("of a moved table", raw(Kind.RAW_MOVED), audit(LEGACY)).isNotJudged(),
+            event("not yet read", raw(), audit(SALES), addressed()).withSubscriptionAt(OFFSET).is("waiting"),
+            event("the same, and its destination is gone", audit(SALES), addressed()).withoutTopic(SALES).withSubscriptionAt(OFFSET).is("waiting"),
+            event("in a partition without an offset", addressed()).withoutOffsets().is("waiting"),
+            event("before the subscription is enrolled", audit(SALES)).withoutEnrollment().is("waiting"),
+            event("during the catch-up", raw()).duringCatchUp().is("waiting"),
+            event("passed", addressed()).withSubscriptionAt(OFFSET + 1).is("missing: skipped"),
+            event("the same, if a topic cannot be read", addressed()).withUnreadableTopicOf(BILLING).is("unknown"),
+            event("not in the stream", audit(SALES), copy()).is("missing: skipped"),
+            event("the same, without an audit record", raw()).is("missing: skipped"),
+            event("the same, and sent again", audit(SALES), unread("retry")).is("waiting"),
+            event("discarded, and the row lost in a failover", addressed(), discard().of(BILLING)).is("discarded"),
             event("old, and deleted during the round", unfinished().of(BILLING)).is("discarded"),
-            event("older than the subscription", copy()).withSubscriptionSince(UNTIL, LATEST).is("uncounted"),
-            event("the same, from the earliest event", copy()).withSubscriptionSince(UNTIL, EARLIEST).is("missing: skipped"),
-            event("received as the sender's history", copy(), record(Kind.HISTORY, SALES)).is("uncounted"),
-            event("compacted away before it was read", audit(SALES)).afterCompactionOf(SALES).is("missing: skipped"),
-            event("the same, without an audit record", raw()).withoutAudit().afterCompactionOf(SALES).is("missing: skipped"),
-            eventInMemory("compacted away, but perhaps still with its executor", audit(SALES)).afterCompactionOf(SALES).is("waiting"),
-            event("expired before it was read", audit(SALES)).afterRetentionOf(SALES).is("missing: skipped"),
-            event("expired before the subscription began",
-                    audit(SALES)).afterRetentionOf(SALES).withSubscriptionSince(UNTIL, EARLIEST).is("uncounted"));
+            event("received as the sender's history", addressed(), record(Kind.HISTORY, STREAM)).is("uncounted"));
+    }
+
+    @TestFactory
+    List<DynamicTest> eventsAroundTheBeginningAndEndOfAPattern() {
+        return List.of(
+            event("older than the subscription", raw(), audit(SALES)).withSubscriptionSince(UNTIL, LATEST).is("uncounted"),
+            event("the same, from the earliest event", raw(), audit(SALES)).withSubscriptionSince(UNTIL, EARLIEST).is("missing: skipped"),
+            event("the same, and older than the raw topic", audit(SALES)).withSubscriptionSince(UNTIL, EARLIEST).is("uncounted"),
+            event("addressed to a forgotten subscription of this name", addressed()).withSubscriptionSince(UNTIL, LATEST).is("uncounted"),
+            event("older than an added pattern", raw().named("stock.counted")).withPatternSince("stock.*", UNTIL).is("uncounted"),
+            event("before the routers have confirmed its pattern", raw().named("stock.counted")).withUnconfirmedPattern("stock.*").is("uncounted"),
+            event("of a pattern that only the enrollment has", raw().named("stock.counted")).withPatternSince("stock.*", SINCE).is("missing: skipped"),
+            event("unread when its pattern ended", addressed()).withPatternEndedAt(IN_WINDOW).withSubscriptionAt(OFFSET).is("waiting"),
+            event("passed after its pattern ended", addressed()).withPatternEndedAt(IN_WINDOW).is("missing: skipped"),
+            event("committed before its pattern ended, and never addressed",
+                    audit(SALES).writtenAt(IN_WINDOW + 9)).withPatternEndedAt(IN_WINDOW).is("missing: skipped"),
+            event("committed after its pattern ended", raw(), audit(SALES)).withPatternEndedAt(IN_WINDOW - 1).isNotJudged(),
+            event("passed before its pattern ended and was added again",
+                    addressed()).withSubscriptionSince(UNTIL, LATEST).withPatternSince("stock.*", 0).is("missing: skipped"));
     }
 
     // spotless:on
@@ -138,23 +171,19 @@ class HandlerJudgeTest {
 
     private static JudgeCase command(String title, Facts... facts) {
         Stream.of(facts).forEach(fact -> fact.of(COMMANDS));
-        return in(COMMANDS, title, subject -> subject, facts);
+        return in(COMMANDS, title, facts);
     }
 
     private static JudgeCase event(String title, Facts... facts) {
-        return in(BILLING, title, subject -> subject, facts);
+        return in(BILLING, title, facts);
     }
 
-    private static JudgeCase eventInMemory(String title, Facts... facts) {
-        return in(BILLING, title, subject -> subject.as(Kind.REMOVED_UNREAD), facts);
-    }
-
-    private static JudgeCase in(String channel, String title, UnaryOperator<Fact> mark, Facts... facts) {
+    private static JudgeCase in(String channel, String title, Facts... facts) {
         return new JudgeCase(
                 title,
                 (given, context) -> {
                     var judge = new HandlerJudge(context, RAW_COMMANDS);
-                    return judge.subject(channel, given.facts()).map(mark).stream()
+                    return judge.subject(channel, given.facts()).stream()
                             .map(subject -> judge.judge(channel, subject, given.facts(), given.row()))
                             .toList();
                 },

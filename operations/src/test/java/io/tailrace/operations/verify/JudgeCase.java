@@ -5,14 +5,19 @@ import static io.tailrace.operations.verify.Facts.LEGACY;
 import static io.tailrace.operations.verify.Facts.RAW_EVENTS;
 import static io.tailrace.operations.verify.Facts.SALES;
 import static io.tailrace.operations.verify.Facts.SINCE;
+import static io.tailrace.operations.verify.Facts.STREAM;
 import static io.tailrace.operations.verify.Facts.UNTIL;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tailrace.broker.subscription.CatchUp;
+import io.tailrace.broker.subscription.Enrollment;
+import io.tailrace.broker.subscription.Enrollment.Span;
 import io.tailrace.contract.config.ConfigReader;
 import io.tailrace.contract.config.RoutesConfig;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.contract.route.OnDeadLetter;
 import io.tailrace.operations.verify.VerifyReport.Gap;
 import io.tailrace.operations.verify.WindowReader.Coverage;
 import java.time.Instant;
@@ -44,19 +49,26 @@ final class JudgeCase {
     private final List<Fact> facts;
     private final BiFunction<JudgeCase, JudgingContext, List<Outcome>> judge;
 
-    private final Map<String, Coverage> coverage =
-            new HashMap<>(Map.of(RAW_EVENTS, Coverage.COMPLETE, SALES, Coverage.COMPLETE, LEGACY, Coverage.COMPLETE));
+    private final Map<String, Coverage> coverage = new HashMap<>(Map.of(
+            RAW_EVENTS,
+            Coverage.COMPLETE,
+            SALES,
+            Coverage.COMPLETE,
+            LEGACY,
+            Coverage.COMPLETE,
+            STREAM,
+            Coverage.COMPLETE));
     private final Map<String, Gap> blindSpots = new HashMap<>();
-    private final Map<TopicPartition, Long> finished = new HashMap<>(Map.of(new TopicPartition(SALES, 0), 100L));
-    private final Map<String, Long> recordedDestinations = new HashMap<>(Map.of(SALES, 0L));
+    private final Map<TopicPartition, Long> finished = new HashMap<>(Map.of(new TopicPartition(STREAM, 0), 100L));
+    private final Map<String, Long> recordedDestinations = new HashMap<>(Map.of(SALES, 0L, STREAM, 0L));
     private List<RoutesConfig.Rule> rules = List.of();
     private boolean isFirstRound;
     private Optional<Gap> engineGap = Optional.empty();
     private Optional<Instant> horizon = Optional.empty();
 
-    private SubscriptionConfig.From from = SubscriptionConfig.From.LATEST;
-    private Optional<Long> subscriptionBegan = Optional.of(0L);
-    private String executorsPatterns = "sales.*";
+    private final Map<String, Span> spans = new HashMap<>(Map.of("sales.*", since(0, false)));
+    private boolean isEnrolled = true;
+    private Optional<CatchUp> catchUp = Optional.empty();
 
     private Optional<StoredPayload> payload = Optional.empty();
     private @Nullable HandledRow row;
@@ -96,12 +108,7 @@ final class JudgeCase {
     }
 
     JudgeCase afterRetentionOf(String topic) {
-        coverage.put(topic, new Coverage(true, UNTIL, GAP, false));
-        return this;
-    }
-
-    JudgeCase afterCompactionOf(String topic) {
-        coverage.put(topic, new Coverage(true, UNTIL, GAP, true));
+        coverage.put(topic, new Coverage(true, UNTIL, GAP));
         return this;
     }
 
@@ -139,25 +146,47 @@ final class JudgeCase {
     }
 
     JudgeCase withSubscriptionAt(long offset) {
-        finished.put(new TopicPartition(SALES, 0), offset);
+        finished.put(new TopicPartition(STREAM, 0), offset);
         return this;
     }
 
     JudgeCase withSubscriptionSince(long millis, SubscriptionConfig.From start) {
-        subscriptionBegan = Optional.of(millis);
-        from = start;
+        spans.put("sales.*", since(millis, start == SubscriptionConfig.From.EARLIEST));
         return this;
     }
 
-    JudgeCase beforeSubscriptionBegins() {
-        subscriptionBegan = Optional.empty();
+    JudgeCase withPatternSince(String pattern, long millis) {
+        spans.put(pattern, since(millis, false));
+        return this;
+    }
+
+    JudgeCase withUnconfirmedPattern(String pattern) {
+        spans.put(pattern, Span.ADDED);
+        return this;
+    }
+
+    JudgeCase withPatternEndedAt(long millis) {
+        spans.replaceAll((pattern, span) -> span.endedAt(Instant.ofEpochMilli(millis)));
+        return this;
+    }
+
+    JudgeCase withoutOffsets() {
         finished.clear();
         return this;
     }
 
-    JudgeCase withExecutorsTaking(String pattern) {
-        executorsPatterns = pattern;
+    JudgeCase withoutEnrollment() {
+        isEnrolled = false;
         return this;
+    }
+
+    JudgeCase duringCatchUp() {
+        catchUp = Optional.of(new CatchUp(CatchUp.Origin.RAW, List.of("sales.*"), "", List.of(), Optional.empty()));
+        return this;
+    }
+
+    private static Span since(long millis, boolean fromEarliest) {
+        return new Span(Optional.of(Instant.ofEpochMilli(millis)), fromEarliest, Optional.empty());
     }
 
     /**
@@ -200,20 +229,21 @@ final class JudgeCase {
                 coverage,
                 blindSpots,
                 Map.of(BILLING, finished),
-                Map.of(BILLING, history()),
+                Map.of(BILLING, subscriber()),
                 engineGap,
                 horizon);
     }
 
-    private SubscriptionHistory history() {
-        var subscription = new SubscriptionConfig(
-                BILLING, List.of("sales.*"), from, 1, CONFIG.executor().retry());
-        var history = new SubscriptionHistory(subscription, "shop", "group", "redelivery", CONFIG.retention());
-        subscriptionBegan.ifPresent(time -> {
-            history.add("patterns/group/last-start", executorsPatterns, time);
-            history.add("begun/group/redelivery", "begun", time);
-            history.add("begun/group/" + SALES, "begun", time);
-        });
-        return history;
+    private Subscriber subscriber() {
+        List<String> patterns = List.of("sales.*");
+        return new Subscriber(
+                new SubscriptionConfig(
+                        BILLING,
+                        patterns,
+                        SubscriptionConfig.From.LATEST,
+                        1,
+                        CONFIG.executor().retry()),
+                Optional.of(new Enrollment(BILLING, OnDeadLetter.AUTO, spans, patterns, true, catchUp))
+                        .filter(any -> isEnrolled));
     }
 }

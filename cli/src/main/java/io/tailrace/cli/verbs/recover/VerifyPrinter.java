@@ -211,7 +211,8 @@ record VerifyPrinter(ResultPrinter output, boolean namesSource, String window) {
                         """
                     Send the subscription all its events of this time that have no inbox row, even those from before it had
                     their pattern; --dry-run counts them. For an event of emit, which has no outbox row either, stop the
-                    executors and reset their group to the offset above instead; the inbox drops what was handled.""",
+                    executors and reset their group to the offset above instead; the inbox drops what was handled. If the
+                    stream has no record of such an event, emit it again with its id.""",
                         "tailrace reconcile --subscription %s --since %s --until %s%s"
                                 .formatted(group.subscription(), first, end, source));
             case SHARED_ID -> new Remedy("""

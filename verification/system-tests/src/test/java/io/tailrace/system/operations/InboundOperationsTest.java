@@ -143,7 +143,6 @@ class InboundOperationsTest {
     void eventsStayPrivateAndTakeEffectOnceThroughEveryVerb(Stack stack) throws SQLException {
         stack.createTopic("sender", 1);
         try (VerifiedPipeline pipeline = receiving(stack)) {
-            String inboundEvents = pipeline.parts.topics().inboundEvents();
             pipeline.parts.start(PipelineStage.ROUTER, PipelineStage.ENGINE);
             pipeline.startExecutor();
             send(pipeline, 1, "", Duration.ZERO);
@@ -152,7 +151,7 @@ class InboundOperationsTest {
             assertThat(pipeline.parts.run("trace " + id(1)))
                     .contains(
                             "Received from /shop in %s, partition 0, offset 0".formatted(sender(stack)),
-                            "Delivered to " + inboundEvents);
+                            "Delivered to " + pipeline.stream);
             assertThat(pipeline.report().notes()).noneMatch(note -> note.contains("received late"));
             assertThat(pipeline.reportWithoutScan().notes()).anyMatch(note -> note.contains("received late"));
 
@@ -164,11 +163,11 @@ class InboundOperationsTest {
             pipeline.parts.run("subscriptions rerun billing --since 1h");
             awaitEffects(pipeline, 1, 2, 1, 2);
 
-            pipeline.deleteRecords(inboundEvents);
+            pipeline.deleteRecords(pipeline.stream);
             pipeline.mend(pipeline.expectWrong("missing events", List.of(id(1), id(2))));
-            pipeline.awaitRecords(inboundEvents, 2);
+            pipeline.awaitRecords(pipeline.stream, 2);
 
-            assertThat(pipeline.parts.run("erase --key k")).contains("2 events", inboundEvents, "sending services");
+            assertThat(pipeline.parts.run("erase --key k")).contains("2 events", pipeline.stream, "sending services");
             pipeline.parts.run("subscriptions seek shop --to earliest");
             send(pipeline, 3, "", Duration.ZERO);
             awaitEffects(pipeline, 1, 2, 1, 2, 3);
@@ -197,7 +196,6 @@ class InboundOperationsTest {
     void reconcileKeepsOrderOfEventsWhoseRowsWereLost(Stack stack) throws SQLException {
         stack.createTopic("sender", 1);
         try (VerifiedPipeline pipeline = receiving(stack)) {
-            String inboundEvents = pipeline.parts.topics().inboundEvents();
             pipeline.parts.start(PipelineStage.ROUTER, PipelineStage.ENGINE);
             pipeline.startExecutor();
             send(pipeline, 1, "", Duration.ZERO);
@@ -210,7 +208,7 @@ class InboundOperationsTest {
             stack.execute("""
                     INSERT INTO tailrace.outbox (id, event_name, ordering_key, payload, headers)
                     VALUES ('%s', '%s', 'k', '{"n": 3}', '{"%s": "%s"}')""".formatted(id(3), SOLD, Received.HEADER, mark.text()));
-            pipeline.awaitRecords(inboundEvents, 3);
+            pipeline.awaitRecords(pipeline.stream, 3);
             stack.execute(
                     "DELETE FROM tailrace.outbox WHERE id <> '%s'".formatted(id(1)),
                     "DELETE FROM tailrace.delivery WHERE event_id <> '%s'".formatted(id(1)),
@@ -221,7 +219,7 @@ class InboundOperationsTest {
             pipeline.startExecutor();
 
             awaitEffects(pipeline, 1, 2, 3);
-            pipeline.awaitRecords(inboundEvents, 5);
+            pipeline.awaitRecords(pipeline.stream, 5);
             pipeline.awaitClean(BILLING, Map.of(Verdict.DELIVERED, 3L));
             assertThat(pipeline.app.effectsOf("k")).containsExactly(1, 2, 3);
 
@@ -270,7 +268,7 @@ class InboundOperationsTest {
             pipeline.parts.run("subscriptions seek shop --to earliest");
             try (CommandExecutor executor = pipeline.parts.newExecutor(handlers)) {
                 executor.start();
-                pipeline.awaitRecords(pipeline.parts.topics().inboundEvents(), 9);
+                pipeline.awaitRecords(pipeline.stream, 9);
                 pipeline.parts.run("dlq replay --channel billing " + id(1));
                 await().atMost(TIMEOUT)
                         .untilAsserted(() ->
@@ -311,7 +309,7 @@ class InboundOperationsTest {
             pipeline.parts.run("subscriptions seek shop --to earliest");
             try (CommandExecutor executor = pipeline.parts.newExecutor(handlers)) {
                 executor.start();
-                pipeline.awaitRecords(pipeline.parts.topics().inboundEvents(), 4);
+                pipeline.awaitRecords(pipeline.stream, 4);
                 pipeline.parts.run("subscriptions resume billing sales.placed");
                 await().atMost(TIMEOUT)
                         .untilAsserted(() -> assertThat(clerk.handled).containsExactly("n1", "n2"));

@@ -49,6 +49,7 @@ class RemovedRecordsTest {
             pipeline.parts.start(PipelineStage.ROUTER, PipelineStage.ENGINE);
             pipeline.app.insertEvent(SOLD, "order-1", 1);
             pipeline.awaitClean(BILLING, Map.of(DELIVERED, 1L));
+            pipeline.awaitStream(BILLING);
             pipeline.stopExecutor();
             set(pipeline, pipeline.sales, "cleanup.policy", "compact,delete");
             List<UUID> lost = List.of(
@@ -57,9 +58,10 @@ class RemovedRecordsTest {
             pipeline.awaitClean(Topics.EVENTS, Map.of(DELIVERED, 3L));
             pipeline.deleteRecords(pipeline.sales);
 
-            // An executor could still have them in its memory.
+            // The subscription does not depend on the destination.
             assertThat(counts(pipeline.report(), BILLING)).isEqualTo(Map.of(DELIVERED, 1L, WAITING, 2L));
-            pipeline.skip(pipeline.executorGroup(BILLING), pipeline.sales);
+            pipeline.deleteRecords(pipeline.stream);
+            pipeline.skip(pipeline.executorGroup(BILLING), pipeline.stream);
             pipeline.mend(pipeline.expectWrong("missing billing", lost));
             pipeline.startExecutor();
             await().atMost(TIMEOUT).until(() -> pipeline.app.effects().size() == 3);
@@ -150,10 +152,11 @@ class RemovedRecordsTest {
             pipeline.parts.start(PipelineStage.ROUTER, PipelineStage.ENGINE);
             pipeline.app.insertEvent(SOLD, "order-1", 1);
             pipeline.awaitClean(BILLING, Map.of(DELIVERED, 1L));
+            pipeline.awaitStream(BILLING);
             pipeline.stopExecutor();
             stack.execute("SELECT tailrace.emit('%s', 'order-1', '{\"n\": 2}')".formatted(SOLD));
             pipeline.awaitRecords(pipeline.sales, 2);
-            pipeline.skip(pipeline.executorGroup(BILLING), pipeline.sales);
+            pipeline.skip(pipeline.executorGroup(BILLING), pipeline.stream);
             pipeline.startExecutor();
             pipeline.app.insertEvent(SOLD, "order-2", 3);
             await().atMost(TIMEOUT).until(() -> pipeline.app.effects().size() == 2);
@@ -166,7 +169,7 @@ class RemovedRecordsTest {
                             .formatted(
                                     stack.bootstrapServers(),
                                     pipeline.executorGroup(BILLING),
-                                    pipeline.sales,
+                                    pipeline.stream,
                                     advice.replaceFirst("(?s).*has passed [^,]*?(\\d+),.*", "$1")));
             pipeline.startExecutor();
 

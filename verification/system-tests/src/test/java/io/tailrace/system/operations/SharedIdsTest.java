@@ -159,6 +159,7 @@ class SharedIdsTest {
                         .with("verify.every", "1s"));
         pipeline.startExecutor();
         pipeline.parts.start(PipelineStage.ROUTER, PipelineStage.ENGINE);
+        pipeline.awaitStream(BILLING);
         return pipeline;
     }
 
@@ -171,7 +172,7 @@ class SharedIdsTest {
         for (String statement : statements) {
             pipeline.stack.execute(statement);
             long offset =
-                    pipeline.awaitRecords(pipeline.sales, ++sent).get(sent - 1).offset();
+                    pipeline.awaitRecords(pipeline.stream, ++sent).get(sent - 1).offset();
             awaitCostly().atMost(TIMEOUT).until(() -> pipeline.hasRead(BILLING, offset));
         }
     }

@@ -1,11 +1,13 @@
 package io.tailrace.system.operations;
 
+import static io.tailrace.system.operations.Polling.awaitCostly;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.tailrace.broker.client.AdminCalls;
 import io.tailrace.broker.client.ClientSettings;
 import io.tailrace.broker.client.KafkaClients;
+import io.tailrace.broker.subscription.Enrollments;
 import io.tailrace.contract.Part;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.operations.TimeWindow;
@@ -54,6 +56,7 @@ final class VerifiedPipeline implements AutoCloseable {
     final TestPipeline parts;
     final Admin admin;
     final String sales;
+    final String stream;
     private final Instant start = Instant.now().minusSeconds(2);
     private @Nullable Part executor;
 
@@ -67,6 +70,7 @@ final class VerifiedPipeline implements AutoCloseable {
                 settings -> change.apply(settings.with("topics.partitions", "1")
                         .with("engine.heartbeat-interval", "200ms")
                         .route("sales.*")));
+        this.stream = parts.topics().subscriptionStream();
         this.admin = stack.admin();
     }
 
@@ -79,6 +83,16 @@ final class VerifiedPipeline implements AutoCloseable {
         executor = started;
         started.start();
         await().atMost(TIMEOUT).until(() -> started.health().isReady());
+    }
+
+    /** Waits until the subscription has ended its catch-up. A router must be running, or never have run. */
+    void awaitStream(String subscription) {
+        awaitCostly()
+                .atMost(TIMEOUT)
+                .until(() -> new Enrollments(parts.config())
+                        .read(subscription)
+                        .filter(each -> each.isConfirmed() && each.catchUp().isEmpty())
+                        .isPresent());
     }
 
     void stopExecutor() {
@@ -179,10 +193,10 @@ final class VerifiedPipeline implements AutoCloseable {
                                 .all()));
     }
 
-    /** Whether a subscription has finished the record at this offset of {@link #sales}. */
+    /** Whether a subscription has finished the record at this offset of {@link #stream}. */
     boolean hasRead(String subscription, long offset) {
         OffsetAndMetadata next =
-                AdminCalls.committedOffsets(admin, executorGroup(subscription)).get(new TopicPartition(sales, 0));
+                AdminCalls.committedOffsets(admin, executorGroup(subscription)).get(new TopicPartition(stream, 0));
         return next != null && next.offset() > offset;
     }
 

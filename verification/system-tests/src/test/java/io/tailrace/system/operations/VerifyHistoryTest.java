@@ -91,6 +91,7 @@ class VerifyHistoryTest {
         try (VerifiedPipeline pipeline =
                 new VerifiedPipeline(stack, settings -> settings.subscription(BILLING, "sales.*"))) {
             pipeline.startExecutor();
+            pipeline.awaitStream(BILLING);
             pipeline.parts.start(PipelineStage.ROUTER, PipelineStage.ENGINE);
             String failing =
                     "INSERT INTO tailrace.outbox (event_name, payload) VALUES ('sales.failing', '{\"fail\": 9}') RETURNING id";
@@ -110,12 +111,12 @@ class VerifyHistoryTest {
             Instant later = Instant.now().plus(Duration.ofMinutes(30));
             try (KafkaProducer<byte[], byte[]> producer = KafkaClients.producer(
                     ClientSettings.producer(pipeline.parts.config().kafka()))) {
-                pipeline.awaitRecords(pipeline.sales, 3)
+                pipeline.awaitRecords(pipeline.stream, 3)
                         .forEach(each -> AdminCalls.await(producer.send(new ProducerRecord<>(
-                                pipeline.sales, 0, later.toEpochMilli(), each.key(), each.value(), each.headers()))));
+                                pipeline.stream, 0, later.toEpochMilli(), each.key(), each.value(), each.headers()))));
             }
-            pipeline.skip(pipeline.executorGroup(BILLING), pipeline.sales);
-            assertThat(counts(pipeline.report(later, Duration.ofMinutes(31), pipeline.sales), BILLING))
+            pipeline.skip(pipeline.executorGroup(BILLING), pipeline.stream);
+            assertThat(counts(pipeline.report(later, Duration.ofMinutes(31)), BILLING))
                     .isEqualTo(Map.of(DELIVERED, 1L, DEAD, 1L, DISCARDED, 1L));
 
             stack.execute("DELETE FROM tailrace.delivery WHERE event_id = '%s'".formatted(handled));

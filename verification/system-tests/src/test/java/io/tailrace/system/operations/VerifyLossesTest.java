@@ -280,6 +280,7 @@ class VerifyLossesTest {
             UUID dead = pipeline.app.insertCommand(null, "{\"rejectUnless\": \"never\"}");
             pipeline.awaitClean(BILLING, Map.of(DELIVERED, 1L));
             pipeline.awaitRecords(topics.deadLetters(Topics.COMMANDS), 1);
+            pipeline.awaitStream(BILLING);
             pipeline.stopExecutor();
 
             List<UUID> events = pipeline.app.insertEvents(SOLD, "order-1", 2, 2);
@@ -300,7 +301,7 @@ class VerifyLossesTest {
             await().atMost(TIMEOUT).until(() -> pipeline.report().findings().size() == 2);
             pipeline.mend(pipeline.expectWrong("missing commands", List.of(dead, command)));
 
-            pipeline.skip(pipeline.executorGroup(BILLING), pipeline.sales);
+            pipeline.skip(pipeline.executorGroup(BILLING), pipeline.stream);
             String skipped = pipeline.expectWrong("missing billing", events);
             assertThat(skipped).containsPattern("reconcile --subscription billing --since \\S+ --until \\S+");
             pipeline.mend(skipped);
@@ -319,6 +320,9 @@ class VerifyLossesTest {
         try (VerifiedPipeline pipeline =
                 new VerifiedPipeline(stack, settings -> settings.subscription(BILLING, "sales.*"))) {
             Topics topics = pipeline.parts.topics();
+            pipeline.startExecutor();
+            pipeline.awaitStream(BILLING);
+            pipeline.stopExecutor();
             pipeline.parts.start(PipelineStage.ROUTER, PipelineStage.ENGINE);
             stack.execute(EMIT.formatted(SOLD, "unless"), EMIT.formatted(SOLD, "unless"));
             pipeline.awaitRecords(pipeline.sales, 2);
@@ -408,30 +412,32 @@ class VerifyLossesTest {
         }
     }
 
-    /** An executor that takes a pattern for new after a rollback starts its topic at the end in the same way. */
     @Test
     @Tag("long")
-    void namesEventsThatSubscriptionSkippedAtStartOfNewTopic(Stack stack) throws SQLException {
+    void namesEventsThatTheStreamLostButNoneFromBeforeTheSubscription(Stack stack) throws SQLException {
         try (VerifiedPipeline pipeline = new VerifiedPipeline(
                 stack,
-                settings -> settings.route("stock.*")
+                settings -> settings.route("stock.*", Map.of("audit", "false"))
                         .subscription(BILLING, "sales.*", "stock.*")
                         .with("subscriptions.billing.from", "latest"))) {
             pipeline.parts.start(PipelineStage.ROUTER, PipelineStage.ENGINE);
             pipeline.app.insertEvent(SOLD, "order-1", 1);
-            pipeline.awaitRecords(pipeline.sales, 1);
+            pipeline.awaitClean(BILLING, Map.of(WAITING, 1L));
             pipeline.startExecutor();
+            pipeline.awaitStream(BILLING);
             pipeline.stopExecutor();
 
-            String stock = stack.createTopic("events.stock", 1);
-            UUID skipped = pipeline.app.insertEvent("stock.moved", "item-1", 1);
-            pipeline.awaitRecords(stock, 1);
-            pipeline.skip(pipeline.executorGroup(BILLING), stock);
-            pipeline.startExecutor();
+            List<UUID> lost = List.of(
+                    pipeline.app.insertEvent("stock.moved", "item-1", 1), pipeline.app.insertEvent(SOLD, "item-1", 2));
+            pipeline.awaitClean(BILLING, Map.of(WAITING, 2L));
+            pipeline.deleteRecords(pipeline.stream);
 
-            pipeline.mend(pipeline.expectWrong("missing billing", List.of(skipped)));
-            await().atMost(TIMEOUT)
-                    .until(() -> !pipeline.app.effectsOf("item-1").isEmpty());
+            String advice = pipeline.expectWrong("missing billing", lost);
+            assertThat(advice).contains("no record in its stream").doesNotContain("--resend");
+            pipeline.skip(pipeline.executorGroup(BILLING), pipeline.stream);
+            pipeline.mend(advice);
+            pipeline.startExecutor();
+            await().atMost(TIMEOUT).until(() -> pipeline.app.effectsOf("item-1").equals(List.of(1, 2)));
             assertThat(pipeline.parts.run("verify")).contains("Clean");
         }
     }
@@ -495,39 +501,33 @@ class VerifyLossesTest {
 
     @Test
     @Tag("long")
-    void isNotCleanIfPatternCameBackNarrowerAndEventsStaySkipped(Stack stack) throws SQLException {
+    void countsAndTracesOnlyTheEventsOfEachPatternsTime(Stack stack) throws SQLException {
         try (VerifiedPipeline pipeline =
-                new VerifiedPipeline(stack, settings -> settings.subscription(BILLING, "sales.*"))) {
+                new VerifiedPipeline(stack, settings -> settings.subscription(BILLING, "sales.paid", SOLD))) {
             pipeline.parts.start(PipelineStage.ROUTER, PipelineStage.ENGINE);
-            pipeline.startExecutor();
             pipeline.app.insertEvent("sales.paid", "order-1", 1);
+            UUID beforePattern = pipeline.app.insertEvent("sales.lead", "order-1", 2);
+            pipeline.awaitRecords(pipeline.sales, 2);
+            pipeline.startExecutor();
             pipeline.awaitClean(BILLING, Map.of(DELIVERED, 1L));
-            restartWith(pipeline, "sales.paid");
-            pipeline.app.insertEvent("sales.lead", "order-1", 2);
-            pipeline.app.insertEvent(SOLD, "order-1", 3);
-            pipeline.app.insertEvent("sales.paid", "order-1", 4);
-            pipeline.awaitClean(BILLING, Map.of(DELIVERED, 2L));
-
-            // The executor goes back for such an event, unless the offset has lost its metadata.
-            restartWith(pipeline, "sales.paid", "sales.lead");
-            pipeline.awaitClean(BILLING, Map.of(DELIVERED, 3L));
+            pipeline.awaitStream(BILLING);
             pipeline.stopExecutor();
-            pipeline.skip(pipeline.executorGroup(BILLING), pipeline.sales);
-            restartWith(pipeline, "sales.paid", "sales.lead", SOLD);
 
-            await().atMost(TIMEOUT)
-                    .untilAsserted(() ->
-                            assertThat(pipeline.parts.run("verify", 3)).contains("1 row: billing passed the event"));
-            pipeline.parts.run("reconcile --subscription billing --since 1h");
-            await().atMost(TIMEOUT).until(() -> pipeline.app.effects().size() == 4);
-            pipeline.awaitClean(BILLING, Map.of(DELIVERED, 4L));
+            UUID unread = pipeline.app.insertEvent("sales.paid", "order-2", 3);
+            pipeline.parts.configure(settings -> settings.subscription(BILLING, "sales.lead", SOLD));
+            pipeline.awaitClean(BILLING, Map.of(DELIVERED, 1L, WAITING, 1L));
+            assertThat(pipeline.parts.run("trace " + unread)).contains("No inbox row");
+
+            pipeline.startExecutor();
+            pipeline.awaitStream(BILLING);
+            UUID afterPattern = pipeline.app.insertEvent("sales.paid", "order-1", 4);
+            pipeline.app.insertEvent("sales.lead", "order-1", 5);
+            pipeline.awaitClean(Topics.EVENTS, Map.of(DELIVERED, 5L));
+            pipeline.awaitClean(BILLING, Map.of(DELIVERED, 3L));
+            for (UUID other : List.of(beforePattern, afterPattern)) {
+                assertThat(pipeline.parts.run("trace " + other)).doesNotContain(BILLING);
+            }
         }
-    }
-
-    private static void restartWith(VerifiedPipeline pipeline, String... patterns) {
-        pipeline.stopExecutor();
-        pipeline.parts.configure(settings -> settings.subscription(BILLING, patterns));
-        pipeline.startExecutor();
     }
 
     private static UUID insertPayloads(VerifiedPipeline pipeline, String jsonAndBinary) throws SQLException {
