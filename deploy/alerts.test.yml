@@ -862,7 +862,7 @@ tests:
               runbook: runbooks/TailraceVerifyBlind.md
       - {alertname: TailraceVerifyBlind, eval_time: 71m}
 
-  - name: a subscribed topic is compacted
+  - name: the stream of the subscriptions is compacted
     interval: 1m
     input_series:
       - {series: 'tailrace_upkeep_unsafe_topic_settings{source="shop"}', values: 0 0 1 1 0 0}

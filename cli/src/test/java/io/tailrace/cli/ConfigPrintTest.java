@@ -103,7 +103,20 @@ class ConfigPrintTest {
                 .singleElement()
                 .asString()
                 .contains("tailrace_router --operation Write");
-        assertThat(print(config, "topics").out()).contains("--create --topic shop.inbound-events ");
+        assertThat(print(config, "topics").out())
+                .contains("--create --topic shop.subscription-stream ")
+                .doesNotContain("inbound-events");
+    }
+
+    @Test
+    void subscriptionThatOnlyAnApplicationDeclaresGetsItsStream() throws IOException {
+        assertThat(print(SHOP, "topics").out()).doesNotContain("subscription-stream");
+        assertThat(print(SHOP, "topics", "--subscription", "audits").out())
+                .containsPattern("--create --topic shop.subscription-stream .*--partitions 12 ");
+        assertThat(print(SHOP, "acls", "--subscription", "audits").out())
+                .containsPattern("tailrace_router --operation Write .*--topic shop.subscription-stream")
+                .containsPattern("tailrace_executor --operation Create .*--topic shop.subscription-stream")
+                .containsPattern("tailrace_executor --operation Delete .*--group shop.executor.audits\\.\\s");
     }
 
     @Test
@@ -144,9 +157,10 @@ class ConfigPrintTest {
     void totalsFollowTheConfiguration() throws IOException {
         String config = route("sales.*", "topic", "orders") + "topics: {partitions: 4, replication: 2}";
 
-        // 13 internal topics, 3 of the subscription and the destination have 4 partitions each. 4 small ones have 5.
+        // 13 internal topics, 3 of the subscription, its stream and the destination have 4 partitions each.
+        // 4 small ones have 5.
         assertThat(print(config, "topics", "--subscription", "billing").out())
-                .startsWith("# Namespace shop has 21 topics, with 73 partitions and 146 replicas.\n")
+                .startsWith("# Namespace shop has 22 topics, with 77 partitions and 154 replicas.\n")
                 .contains("--create --topic orders --partitions 4 --replication-factor 2");
     }
 
@@ -156,7 +170,7 @@ class ConfigPrintTest {
 
         assertThat(print(config, "topics", "--subscription", "a", "--subscription", "b", "--subscription", "c")
                         .out())
-                .startsWith("# Namespace shop has 27 topics, with 83 partitions")
+                .startsWith("# Namespace shop has 28 topics, with 95 partitions")
                 .contains("--topic orders --partitions 12", "--topic shop.audit-feed --partitions 3")
                 .contains("For an existing one, state its count");
     }

@@ -345,12 +345,7 @@ final class Demo {
             lines.addAll(database.describeUnfinishedCommands(MAX_REPORTED_ROWS));
             TailraceConfig config = stack.config();
             Readings readings = new DirectReadings(
-                    config,
-                    config.router().routes(),
-                    new StatusCollector(config, clock).collect(),
-                    source -> List.of(),
-                    Optional.empty(),
-                    clock);
+                    config, new StatusCollector(config, clock).collect(), source -> List.of(), Optional.empty(), clock);
             StatusVerdict verdict = StatusVerdict.of(config, readings, clock.instant());
             Stream.concat(Stream.of(verdict.headline()), verdict.others().stream())
                     .filter(concern -> concern.kind() != Concern.Kind.NONE)

@@ -1,6 +1,5 @@
 package io.tailrace.cli.scripts;
 
-import io.tailrace.contract.config.InboundConfig;
 import io.tailrace.contract.config.RoutesConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.RowName;
@@ -28,9 +27,6 @@ final class Destinations {
         for (RoutesConfig.Rule rule : routes.rules()) {
             rule.topic().ifPresent(template -> names.add(expand(template, rule.pattern())));
             rule.legacyTopic().ifPresent(template -> names.add(expand(template, rule.pattern())));
-        }
-        if (InboundConfig.isConfigured(config)) {
-            names.add(config.topicNames().inboundEvents());
         }
         return List.copyOf(names);
     }

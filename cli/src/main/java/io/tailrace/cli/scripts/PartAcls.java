@@ -95,7 +95,11 @@ final class PartAcls {
         allow(ROUTER, "Describe DescribeConfigs", TOPIC, everything);
         allow(ROUTER, "Read", TOPIC, raw);
         destinations.forEach(name -> allow(ROUTER, "Write DescribeConfigs", TOPIC, name));
-        allow(ROUTER, "Write", TOPIC, topics.auditFeed(), topics.history());
+        allow(ROUTER, "Write", TOPIC, topics.subscriptionStream(), topics.auditFeed(), topics.history());
+        if (InboundConfig.isConfigured(config)) {
+            // Received events also go there until all subscriptions are enrolled.
+            allow(ROUTER, "Write", TOPIC, topics.inboundEvents());
+        }
         allow(ROUTER, "Read Write", TOPIC, topics.operations());
         // Delete is for trimming the records that every group has read.
         allow(ROUTER, "Write Delete", TOPIC, topics.commands());
@@ -118,6 +122,8 @@ final class PartAcls {
         // For forwarding a command whose handler only another executor has.
         allow(EXECUTOR, "Write", TOPIC, topics.commands(), topics.redelivery(Topics.COMMANDS));
         allow(EXECUTOR, "Read", GROUP, namespace + ".executor." + ANY, namespace.scrubGroup(ANY));
+        // For deleting the offsets that a catch-up leaves in other topics.
+        subscriptions.forEach(name -> allow(EXECUTOR, "Delete", GROUP, namespace.executorGroup(name, ANY)));
         allow(EXECUTOR, "Describe", GROUP, namespace.routerApplicationId());
     }
 
@@ -152,6 +158,7 @@ final class PartAcls {
         channels(Topics.EVENTS, Topics.COMMANDS)
                 .forEach(channel -> allow(ROUTER, "AlterConfigs", TOPIC, topics.deadLetters(channel)));
         allow(EXECUTOR, "Create", TOPIC, topics.operations(), topics.history(), topics.commands());
+        allow(EXECUTOR, "Create", TOPIC, topics.subscriptionStream());
         for (String name : channels(Topics.COMMANDS)) {
             allow(EXECUTOR, "Create", TOPIC, topics.retry(name), topics.redelivery(name), topics.deadLetters(name));
         }

@@ -6,6 +6,7 @@ import io.tailrace.broker.topic.RawCompression;
 import io.tailrace.broker.topic.TopicCatalog;
 import io.tailrace.broker.topic.TopicSpec;
 import io.tailrace.contract.Plural;
+import io.tailrace.contract.config.InboundConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.router.topology.RouterTopology;
 import java.util.ArrayList;
@@ -21,6 +22,9 @@ public final class TopicScript {
         TopicCatalog catalog = new TopicCatalog(config);
         List<TopicSpec> created = new ArrayList<>(RawCompression.fit(catalog.all(subscriptions), config.kafka()));
         created.add(new HistoryTopic(config).spec());
+        if (!subscriptions.isEmpty() || InboundConfig.isConfigured(config)) {
+            created.add(catalog.subscriptionStream(catalog.destinationPartitions()));
+        }
         List<TopicSpec> routersOwn = new ArrayList<>(RouterTopology.changelogs(config));
         routersOwn.add(OffsetJournal.spec(config));
         StringBuilder unknown = new StringBuilder();

@@ -198,7 +198,7 @@ public final class ClusterMove {
                 obstacles.addAll(new EngineOperations(source).refusals());
             }
         }
-        obstacles.addAll(from.obstacles(config.router().routes(), acceptsLostPayloads));
+        obstacles.addAll(from.obstacles(acceptsLostPayloads));
         return obstacles;
     }
 

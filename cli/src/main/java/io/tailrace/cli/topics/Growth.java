@@ -77,7 +77,7 @@ public final class Growth implements AutoCloseable {
     private final TailraceConfig config;
     private final int from;
     private final int to;
-    private final boolean keepsBacklog;
+
     private final Listener listener;
     private final Inventory inventory;
     private final StoppedParts parts;
@@ -93,15 +93,14 @@ public final class Growth implements AutoCloseable {
      *
      * @param admin closed by the caller
      * @param stated with all sources; its partition count is ignored
-     * @param keepsBacklog whether subscriptions may have unread encoded events
      * @throws StartRefused if the namespace cannot have this count
      */
-    public Growth(Admin admin, TailraceConfig stated, int to, boolean keepsBacklog, Clock clock, Listener listener) {
+    public Growth(Admin admin, TailraceConfig stated, int to, Clock clock, Listener listener) {
         this.admin = admin;
         this.from = requireGrowable(stated, to).count();
         this.to = to;
         this.config = stated.with(stated.topics().withPartitions(from));
-        this.keepsBacklog = keepsBacklog;
+
         this.listener = listener;
         this.inventory = Inventory.read(admin, config);
         this.parts = new StoppedParts(admin, inventory, listener::onStep);
@@ -163,7 +162,6 @@ public final class Growth implements AutoCloseable {
         return Stream.of(
                         parts.unfinishedWork().stream(),
                         check.usedAddedPartitions().stream(),
-                        keepsBacklog ? Stream.<String>empty() : check.encodedBacklogs(),
                         added.obstacles().stream(),
                         letters.obstacles().stream(),
                         state.obstacle().stream())

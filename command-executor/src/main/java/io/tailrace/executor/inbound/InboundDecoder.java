@@ -1,20 +1,21 @@
 package io.tailrace.executor.inbound;
 
+import io.tailrace.broker.client.KafkaHeaders;
 import io.tailrace.contract.config.InboundConfig;
 import io.tailrace.contract.config.RecordTemplate;
 import io.tailrace.contract.config.RoutesConfig;
-import io.tailrace.contract.config.SubscribedTopics;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.format.Decoded;
 import io.tailrace.contract.format.RegistryUnavailableException;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Received;
-import io.tailrace.contract.name.BoundedCache;
 import io.tailrace.contract.name.RowName;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Origin;
 import io.tailrace.contract.redact.SecretPaths;
 import io.tailrace.contract.redact.Secrets;
+import io.tailrace.contract.route.RoutePattern;
+import io.tailrace.contract.route.TopicTemplate;
 import io.tailrace.executor.inbound.Arrival.Kind;
 import io.tailrace.executor.inbound.Envelope.Form;
 import java.nio.ByteBuffer;
@@ -28,6 +29,7 @@ import java.util.OptionalInt;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.header.Header;
 import org.jspecify.annotations.Nullable;
@@ -38,7 +40,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class InboundDecoder {
 
-    private static final int MAX_CACHED_NAMES = 1024;
     private static final int MAX_CONTENT_TYPE_LENGTH = 255;
 
     /** What Go and .NET send for an id that nobody has set. It identifies nothing. */
@@ -63,9 +64,6 @@ public final class InboundDecoder {
         static final Identity NONE = new Identity(Kind.POSITION, "", "");
     }
 
-    /** The routes belong to the key of the cache, because the routers can change them. */
-    private record RoutedName(String name, RoutesConfig routes) {}
-
     private final InboundConfig inbound;
     private final TailraceConfig config;
     private final Supplier<RoutesConfig> routes;
@@ -76,7 +74,6 @@ public final class InboundDecoder {
     private final Optional<RecordTemplate> idTemplate;
     private final OrderingKeys keys;
     private final Notices notices = new Notices();
-    private final BoundedCache<RoutedName, SubscribedTopics> ownTopics = new BoundedCache<>(MAX_CACHED_NAMES);
 
     /** @param config restricted to the receiving source */
     public InboundDecoder(
@@ -145,10 +142,10 @@ public final class InboundDecoder {
         String id = textOf(record, HeaderName.CE_ID);
         String type = textOf(record, HeaderName.CE_TYPE);
         boolean mayBeOwn = RowIds.isUuid(id)
-                && RowName.event(type).name().isPresent()
-                && ownTopics
-                        .get(new RoutedName(type, routes.get()), this::destinationsOf)
-                        .isRoutedTo(record.topic());
+                && RowName.event(type)
+                        .name()
+                        .filter(name -> isAtDestination(name, record))
+                        .isPresent();
         return mayBeOwn
                 ? Optional.of(new Answers.Candidate(RowIds.ofPosition(topicId, record), UUID.fromString(id), type))
                 : Optional.empty();
@@ -161,9 +158,20 @@ public final class InboundDecoder {
                 : Bytes.of(header.value()).utf8();
     }
 
-    private SubscribedTopics destinationsOf(RoutedName event) {
-        return SubscribedTopics.of(
-                List.of(event.name()), event.routes(), config.topicNames(), config.subscriptionNames());
+    private boolean isAtDestination(RowName name, ConsumerRecord<byte[], byte[]> record) {
+        RoutesConfig current = routes.get();
+        int version = name.version(KafkaHeaders.fromKafka(record.headers()).intValue(HeaderName.CE_EVENTVERSION))
+                .orElse(1);
+        Optional<RoutesConfig.Rule> rule = RoutePattern.matching(name, version).stream()
+                .flatMap(pattern ->
+                        current.rules().stream().filter(each -> each.pattern().equals(pattern)))
+                .findFirst();
+        Optional<String> topic = rule.flatMap(RoutesConfig.Rule::topic)
+                .or(() -> Optional.of(config.topicNames().defaultDestination("{context}"))
+                        .filter(any -> current.byDefault() == RoutesConfig.Default.CONTEXT));
+        return Stream.concat(topic.stream(), rule.flatMap(RoutesConfig.Rule::legacyTopic).stream())
+                .anyMatch(template ->
+                        new TopicTemplate(template).expand(name, version).equals(record.topic()));
     }
 
     private Arrival arrivalOf(ConsumerRecord<byte[], byte[]> record, Envelope written, UUID position)

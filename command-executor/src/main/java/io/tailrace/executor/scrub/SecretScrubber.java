@@ -225,7 +225,7 @@ public final class SecretScrubber implements AutoCloseable {
             ScrubRequest.decode(record, config.ceSource(), secrets).ifPresent(requests::add);
         }
         if (requests.stream().anyMatch(ScrubRequest::isOfDeliveredEvent)) {
-            // The router has left out only the events of the subscriptions in its own configuration.
+            // The router has left out only the events of the subscriptions that were enrolled, or that it configures.
             Stream.concat(config.subscriptions().stream(), new RecordedSubscriptions(config).read().values().stream())
                     .forEach(subscription -> requests.removeIf(request -> request.isNeededBy(subscription)));
         }

@@ -260,7 +260,7 @@ public final class Eraser {
                                                 .formatted(database)),
                         events.unreadable().stream()
                                 .map(topic ->
-                                        ("Topic %s could not be read, so a new subscription handles the events that only this topic still has."
+                                        ("Topic %s could not be read, so a subscription may handle the events that only this topic still has."
                                                         + " Check its brokers and the operator's ACLs, and erase again.")
                                                 .formatted(topic)))
                 .toList();

@@ -28,8 +28,8 @@ import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 
 /**
  * Collects the target's events over all rounds, by source. The raw topic also has those of {@code emit}, and those that
- * retention or an earlier erasure has deleted from the outbox. A destination can keep events for longer than the raw
- * topic, and a new subscription reads the destination. Not thread-safe.
+ * retention or an earlier erasure has deleted from the outbox. The subscriptions' stream can keep events for longer than
+ * the raw topic. So can a destination, which a subscription reads until it has reached the stream. Not thread-safe.
  */
 final class KnownEvents {
 
@@ -50,6 +50,7 @@ final class KnownEvents {
         this.config = config;
         this.target = target;
         this.progress = progress;
+        destinations.add(config.topicNames().subscriptionStream());
         if (InboundConfig.isConfigured(config)) {
             destinations.add(config.topicNames().inboundEvents());
         }

@@ -2,16 +2,14 @@ package io.tailrace.operations.progress;
 
 import io.tailrace.broker.client.KafkaHeaders;
 import io.tailrace.broker.offsets.PartitionBacklog;
-import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
-import io.tailrace.contract.name.RowName;
 import io.tailrace.contract.record.RecordKind;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.Optional;
-import java.util.OptionalInt;
 import java.util.Set;
+import java.util.function.Predicate;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 
 /**
@@ -24,7 +22,7 @@ final class BacklogSample {
     static final int MAX_RECORDS = 1_000;
 
     private final PartitionBacklog backlog;
-    private final Optional<SubscriptionConfig> subscription;
+    private final Predicate<ConsumerRecord<byte[], byte[]>> takes;
     private final Set<String> unfinishedKeys = new HashSet<>();
     private final FrontScan front;
     private long sampledUpTo;
@@ -33,10 +31,10 @@ final class BacklogSample {
     private int rowsBehindListed;
 
     /** @param youngAfterMs a later row is not part of the front */
-    BacklogSample(PartitionBacklog backlog, Optional<SubscriptionConfig> subscription, long youngAfterMs) {
+    BacklogSample(PartitionBacklog backlog, Predicate<ConsumerRecord<byte[], byte[]>> takes, long youngAfterMs) {
         this.front = new FrontScan(backlog, youngAfterMs);
         this.backlog = backlog;
-        this.subscription = subscription;
+        this.takes = takes;
         this.sampledUpTo = backlog.firstOffset();
     }
 
@@ -44,7 +42,7 @@ final class BacklogSample {
         records++;
         sampledUpTo = record.offset() + 1;
         Headers headers = KafkaHeaders.fromKafka(record.headers());
-        boolean isRow = isRow(headers);
+        boolean isRow = isRow(record, headers);
         front.add(record, Optional.of(headers).filter(any -> isRow));
         if (!isRow) {
             return;
@@ -68,7 +66,9 @@ final class BacklogSample {
 
     /** Takes a record from beyond the sample, which does not change the estimate. */
     void addToFront(ConsumerRecord<byte[], byte[]> record) {
-        front.add(record, Optional.of(KafkaHeaders.fromKafka(record.headers())).filter(this::isRow));
+        front.add(
+                record,
+                Optional.of(KafkaHeaders.fromKafka(record.headers())).filter(headers -> isRow(record, headers)));
     }
 
     FrontScan front() {
@@ -98,18 +98,7 @@ final class BacklogSample {
                 .sum();
     }
 
-    private boolean isRow(Headers headers) {
-        return headers.kind().filter(RecordKind.CONTROL::equals).isEmpty()
-                && subscription
-                        .map(each -> takes(each, headers) && !each.skipsAsHistory(headers))
-                        .orElse(true);
-    }
-
-    private static boolean takes(SubscriptionConfig subscription, Headers headers) {
-        OptionalInt version = headers.intValue(HeaderName.CE_EVENTVERSION);
-        return headers.text(HeaderName.CE_TYPE)
-                .flatMap(name -> RowName.event(name).name())
-                .filter(name -> subscription.takes(name, name.version(version).orElse(1)))
-                .isPresent();
+    private boolean isRow(ConsumerRecord<byte[], byte[]> record, Headers headers) {
+        return headers.kind().filter(RecordKind.CONTROL::equals).isEmpty() && takes.test(record);
     }
 }

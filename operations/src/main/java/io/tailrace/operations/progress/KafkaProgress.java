@@ -2,15 +2,16 @@ package io.tailrace.operations.progress;
 
 import io.tailrace.broker.client.AdminCalls;
 import io.tailrace.broker.client.ClientSettings;
+import io.tailrace.broker.client.KafkaHeaders;
 import io.tailrace.broker.offsets.GroupProgress;
 import io.tailrace.broker.offsets.OffsetMetadata;
 import io.tailrace.broker.offsets.PartitionBacklog;
 import io.tailrace.broker.read.ScanLimit;
 import io.tailrace.broker.read.ScanResult;
 import io.tailrace.broker.read.TopicScanner;
+import io.tailrace.broker.subscription.Enrollment;
 import io.tailrace.contract.Deadline;
 import io.tailrace.contract.config.KafkaConfig;
-import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
@@ -29,10 +30,12 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.LongStream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.MemberDescription;
 import org.apache.kafka.clients.admin.OffsetSpec;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.GroupIdNotFoundException;
 
@@ -129,17 +132,17 @@ public record KafkaProgress(
             Set<TopicPartition> raw = partitions(topics.rawEvents(), topics.rawCommands());
             Map<String, Group> groups = new HashMap<>();
             String router = config.namespace().routerApplicationId();
-            groups.put(router, group(router, raw, Optional.empty()));
-            for (SourceConfig source : config.sources()) {
+            groups.put(router, group(router, raw));
+            for (TailraceConfig source : config.eachSource()) {
                 // With several sources, the records in the commands topic may all belong to another one.
                 Set<TopicPartition> commands = config.sources().size() == 1 ? partitions(topics.commands()) : Set.of();
-                for (String channel : executorChannels(config)) {
-                    String id = config.namespace().executorGroup(channel, source.name());
-                    Optional<SubscriptionConfig> subscription = config.subscriptions().stream()
-                            .filter(each -> each.name().equals(channel))
-                            .findAny();
-                    groups.put(id, group(id, subscription.isEmpty() ? commands : Set.of(), subscription));
-                }
+                groups.put(groupOf(source, Topics.COMMANDS), group(groupOf(source, Topics.COMMANDS), commands));
+                Map<String, Enrollment> enrolled =
+                        config.subscriptions().isEmpty() ? Map.of() : UnreadEvents.enrollments(source);
+                config.subscriptions()
+                        .forEach(each -> groups.put(
+                                groupOf(source, each.name()),
+                                subscription(source, each, Optional.ofNullable(enrolled.get(each.name())))));
             }
             Map<String, String> positions = new HashMap<>();
             return new KafkaProgress(captureAges(positions), groups, positions);
@@ -175,20 +178,53 @@ public record KafkaProgress(
             return ages;
         }
 
+        private static String groupOf(TailraceConfig source, String channel) {
+            return source.namespace().executorGroup(channel, source.source().name());
+        }
+
         /** @param inputs partitions that count from their start if the group has no offset for them */
-        private Group group(String id, Set<TopicPartition> inputs, Optional<SubscriptionConfig> subscription) {
+        private Group group(String id, Set<TopicPartition> inputs) {
             Collection<MemberDescription> members = members(id);
+            GroupProgress progress =
+                    GroupProgress.read(admin, id).only(isRead(members).or(inputs::contains));
+            return group(members, progress, progress.including(inputs).backlog(scanner, limit()), any -> true);
+        }
+
+        private Group subscription(
+                TailraceConfig source, SubscriptionConfig subscription, Optional<Enrollment> enrollment) {
+            String name = subscription.name();
+            Collection<MemberDescription> members = members(groupOf(source, name));
+            UnreadEvents unread = enrollment
+                    .map(each -> UnreadEvents.of(admin, source, name, each))
+                    .orElseGet(() -> UnreadEvents.inDestinations(admin, source, name, subscription.events()));
+            Map<TopicPartition, PartitionBacklog> backlogs = new HashMap<>(unread.backlog(scanner, limit()));
+            if (enrollment.isEmpty()) {
+                backlogs.keySet().removeIf(isRead(members).negate());
+            }
+            return group(
+                    members,
+                    unread.progress(),
+                    backlogs,
+                    record -> unread.takes(record)
+                            && !subscription.skipsAsHistory(KafkaHeaders.fromKafka(record.headers())));
+        }
+
+        /** A group keeps its offsets for topics that it no longer reads. */
+        private static Predicate<TopicPartition> isRead(Collection<MemberDescription> members) {
             Set<String> assigned = new HashSet<>();
             members.forEach(
                     member -> member.assignment().topicPartitions().forEach(each -> assigned.add(each.topic())));
-            // A group keeps its offsets for topics that it no longer reads.
-            GroupProgress progress = GroupProgress.read(admin, id)
-                    .only(each -> assigned.isEmpty() || assigned.contains(each.topic()) || inputs.contains(each));
-            Map<TopicPartition, PartitionBacklog> backlogs =
-                    progress.including(inputs).backlog(scanner, limit());
+            return partition -> assigned.isEmpty() || assigned.contains(partition.topic());
+        }
+
+        private Group group(
+                Collection<MemberDescription> members,
+                GroupProgress progress,
+                Map<TopicPartition, PartitionBacklog> backlogs,
+                Predicate<ConsumerRecord<byte[], byte[]>> takes) {
             Map<TopicPartition, PartitionBacklog> late = new HashMap<>(backlogs);
             late.values().removeIf(backlog -> !isLate(backlog.oldestMs().orElse(Long.MAX_VALUE)));
-            Map<TopicPartition, BacklogSample> samples = sample(isBrief ? late : backlogs, subscription);
+            Map<TopicPartition, BacklogSample> samples = sample(isBrief ? late : backlogs, takes);
             double rows = isBrief && late.isEmpty()
                     ? backlogs.values().stream()
                             .mapToLong(PartitionBacklog::records)
@@ -200,8 +236,7 @@ public record KafkaProgress(
                     .flatMapToLong(backlog -> backlog.oldestMs().stream())
                     .min()
                     .orElse(Long.MAX_VALUE);
-            double arrivals =
-                    isBrief || samples.isEmpty() ? 0 : recentRows(backlogs, subscription) / ARRIVAL_SPAN.toSeconds();
+            double arrivals = isBrief || samples.isEmpty() ? 0 : recentRows(backlogs, takes) / ARRIVAL_SPAN.toSeconds();
             // A sample without a row does not prove that no row follows it.
             long backlog = Math.max(samples.isEmpty() ? 0 : 1, Math.round(rows));
             return new Group(
@@ -280,15 +315,13 @@ public record KafkaProgress(
 
         /** Samples the partitions that have a backlog. Running out of time only makes the estimate coarser. */
         private Map<TopicPartition, BacklogSample> sample(
-                Map<TopicPartition, PartitionBacklog> backlogs, Optional<SubscriptionConfig> subscription) {
+                Map<TopicPartition, PartitionBacklog> backlogs, Predicate<ConsumerRecord<byte[], byte[]>> takes) {
             Map<TopicPartition, BacklogSample> samples = new HashMap<>();
             Map<TopicPartition, Long> from = new HashMap<>();
             Map<TopicPartition, Long> ends = new HashMap<>();
             backlogs.forEach((partition, backlog) -> {
                 if (backlog.records() > 0) {
-                    samples.put(
-                            partition,
-                            new BacklogSample(backlog, subscription, clock.millis() - USUAL_DELAY.toMillis()));
+                    samples.put(partition, new BacklogSample(backlog, takes, clock.millis() - USUAL_DELAY.toMillis()));
                     from.put(partition, backlog.firstOffset());
                     ends.put(partition, backlog.end());
                 }
@@ -310,7 +343,7 @@ public record KafkaProgress(
 
         /** Takes a sample of its own, because a bulk insert has far fewer markers than the rows that follow it. */
         private double recentRows(
-                Map<TopicPartition, PartitionBacklog> backlogs, Optional<SubscriptionConfig> subscription) {
+                Map<TopicPartition, PartitionBacklog> backlogs, Predicate<ConsumerRecord<byte[], byte[]>> takes) {
             long sinceMs = clock.millis() - ARRIVAL_SPAN.toMillis();
             Map<TopicPartition, PartitionBacklog> recent = new HashMap<>();
             AdminCalls.listOffsets(admin, backlogs.keySet(), OffsetSpec.forTimestamp(sinceMs))
@@ -325,7 +358,7 @@ public record KafkaProgress(
                                     new PartitionBacklog(unread, first, OptionalLong.of(sinceMs), first, end));
                         }
                     });
-            return sample(recent, subscription).values().stream()
+            return sample(recent, takes).values().stream()
                     .mapToDouble(BacklogSample::unfinishedRows)
                     .sum();
         }

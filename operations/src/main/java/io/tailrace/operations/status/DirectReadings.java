@@ -3,7 +3,6 @@ package io.tailrace.operations.status;
 import io.tailrace.broker.client.KafkaClients;
 import io.tailrace.broker.client.ReplicationCheck.TooFewBrokers;
 import io.tailrace.broker.topic.TopicRisks;
-import io.tailrace.contract.config.RoutesConfig;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.operations.OperatorDatabase;
@@ -42,7 +41,7 @@ public final class DirectReadings implements Readings {
     private static final Duration HISTORY = Duration.ofMinutes(5);
 
     private final TailraceConfig config;
-    private final RoutesConfig routes;
+
     private final StatusReport report;
     private final Function<SourceConfig, List<String>> refusals;
     private final Optional<TooFewBrokers> tooFewBrokers;
@@ -53,13 +52,12 @@ public final class DirectReadings implements Readings {
     /** @param refusals gives the reasons why a source's engine would not start */
     public DirectReadings(
             TailraceConfig config,
-            RoutesConfig routes,
             StatusReport report,
             Function<SourceConfig, List<String>> refusals,
             Optional<TooFewBrokers> tooFewBrokers,
             Clock clock) {
         this.config = config;
-        this.routes = routes;
+
         this.report = report;
         this.refusals = refusals;
         this.tooFewBrokers = tooFewBrokers;
@@ -131,7 +129,7 @@ public final class DirectReadings implements Readings {
     public Reading<List<String>> topicRisks() {
         return fromKafka(() -> {
             try (Admin admin = KafkaClients.admin(config.kafka())) {
-                return new TopicRisks(admin, config).all(routes);
+                return new TopicRisks(admin, config).all();
             }
         });
     }

@@ -4,9 +4,11 @@ import io.tailrace.broker.client.AdminCalls;
 import io.tailrace.broker.client.ClientSettings;
 import io.tailrace.broker.client.KafkaClients;
 import io.tailrace.broker.offsets.GroupProgress;
+import io.tailrace.broker.offsets.PartitionBacklog;
 import io.tailrace.broker.read.CompactedTopicReader;
 import io.tailrace.broker.read.ScanLimit;
 import io.tailrace.broker.read.TopicScanner;
+import io.tailrace.broker.subscription.Enrollment;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;
@@ -17,6 +19,7 @@ import io.tailrace.operations.deadletter.DeadLetter;
 import io.tailrace.operations.deadletter.DeadLetterCatalog;
 import io.tailrace.operations.deadletter.DeadLetterFilter;
 import io.tailrace.operations.deadletter.DeadLetterReader;
+import io.tailrace.operations.progress.UnreadEvents;
 import io.tailrace.operations.replay.StoppedKeyFinder;
 import io.tailrace.operations.replay.StoppedKeys;
 import io.tailrace.operations.work.CommandAdmin;
@@ -29,13 +32,13 @@ import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.common.TopicPartition;
@@ -184,7 +187,8 @@ public final class StatusCollector {
      * The lag of a consumer group on a topic.
      *
      * @param maxRecords the offsets from the first unfinished record to the end of each partition. This is an upper
-     *     bound, because transaction markers and aborted records after that record also take offsets
+     *     bound, because transaction markers, aborted records and the events of other subscriptions after that record
+     *     also take offsets
      */
     public record Lag(String reader, String topic, long maxRecords) {}
 
@@ -242,41 +246,75 @@ public final class StatusCollector {
     }
 
     private List<Lag> lags() {
-        Map<String, String> groups = new LinkedHashMap<>();
-        for (SourceConfig source : config.sources()) {
-            String reader = config.sources().size() == 1 ? "executor" : "executor of " + source.name();
-            groups.put(config.namespace().executorGroup(Topics.COMMANDS, source.name()), reader);
-            for (String channel : config.subscriptionNames()) {
-                groups.put(config.namespace().executorGroup(channel, source.name()), reader + " of " + channel);
-            }
-        }
-        groups.put(config.namespace().routerApplicationId(), "router");
         List<Lag> lags = new ArrayList<>();
         try (Admin admin = KafkaClients.admin(kafka);
                 TopicScanner scanner = TopicScanner.forPeeking(kafka)) {
             ScanLimit limit = ScanLimit.total(KAFKA_TIMEOUT);
-            groups.forEach((group, reader) -> lagByTopic(admin, group, scanner, limit)
-                    .forEach((topic, records) -> lags.add(new Lag(reader, topic, records))));
+            for (TailraceConfig source : config.with(kafka).eachSource()) {
+                String name = source.source().name();
+                String reader = config.sources().size() == 1 ? "executor" : "executor of " + name;
+                lags.addAll(
+                        lagsOf(reader, config.namespace().executorGroup(Topics.COMMANDS, name), admin, scanner, limit));
+                Map<String, Enrollment> enrolled =
+                        config.subscriptions().isEmpty() ? Map.of() : UnreadEvents.enrollments(source);
+                for (String channel : config.subscriptionNames()) {
+                    String label = reader + " of " + channel;
+                    Enrollment enrollment = enrolled.get(channel);
+                    lags.addAll(
+                            enrollment == null
+                                    ? lagsOf(
+                                            label,
+                                            config.namespace().executorGroup(channel, name),
+                                            admin,
+                                            scanner,
+                                            limit)
+                                    : lagsOf(
+                                            label,
+                                            UnreadEvents.of(admin, source, channel, enrollment),
+                                            admin,
+                                            scanner,
+                                            limit));
+                }
+            }
+            lags.addAll(lagsOf("router", config.namespace().routerApplicationId(), admin, scanner, limit));
         }
         return lags;
     }
 
-    /** Counts up to the high watermarks, so that the records behind a hanging transaction show as lag. */
-    private static Map<String, Long> lagByTopic(Admin admin, String group, TopicScanner scanner, ScanLimit limit) {
+    private static List<Lag> lagsOf(String reader, String group, Admin admin, TopicScanner scanner, ScanLimit limit) {
         GroupProgress progress = GroupProgress.read(admin, group);
-        Map<TopicPartition, Long> from = new HashMap<>(progress.finishedUpTo());
+        Map<TopicPartition, Long> from = progress.finishedUpTo();
         Map<TopicPartition, Long> ends = AdminCalls.listOffsets(admin, from.keySet(), OffsetSpec.latest());
+        GroupProgress behind =
+                progress.only(partition -> from.getOrDefault(partition, 0L) < ends.getOrDefault(partition, 0L));
+        return lagByTopic(reader, progress, ends, () -> behind.backlog(scanner, limit));
+    }
+
+    private static List<Lag> lagsOf(
+            String reader, UnreadEvents unread, Admin admin, TopicScanner scanner, ScanLimit limit) {
+        Map<TopicPartition, Long> ends = unread.limit(
+                AdminCalls.listOffsets(admin, unread.progress().partitions().keySet(), OffsetSpec.latest()));
+        return lagByTopic(reader, unread.progress(), ends, () -> unread.backlog(scanner, limit));
+    }
+
+    /** @param ends the high watermarks, so that the records behind a hanging transaction show as lag */
+    private static List<Lag> lagByTopic(
+            String reader,
+            GroupProgress progress,
+            Map<TopicPartition, Long> ends,
+            Supplier<Map<TopicPartition, PartitionBacklog>> backlogs) {
+        Map<TopicPartition, Long> from = new HashMap<>(progress.finishedUpTo());
         try {
-            progress.only(partition -> from.getOrDefault(partition, 0L) < ends.getOrDefault(partition, 0L))
-                    .backlog(scanner, limit)
-                    .forEach((partition, backlog) -> from.put(partition, backlog.firstOffset()));
+            backlogs.get().forEach((partition, backlog) -> from.put(partition, backlog.firstOffset()));
         } catch (AuthorizationException | TimeoutException ignored) {
             // The committed offsets also give an upper bound, and need no right to read the topics.
         }
         Map<String, Long> byTopic = new TreeMap<>();
         from.forEach((partition, offset) ->
                 byTopic.merge(partition.topic(), Math.max(0, ends.getOrDefault(partition, 0L) - offset), Long::sum));
-        return byTopic;
+        return byTopic.entrySet().stream()
+                .map(each -> new Lag(reader, each.getKey(), each.getValue()))
+                .toList();
     }
 
     private Optional<Position> position(String slot) {

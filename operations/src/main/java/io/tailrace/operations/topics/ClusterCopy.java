@@ -9,6 +9,7 @@ import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.name.OperationsKey;
+import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.RecordKind;
 import java.time.Duration;
@@ -35,7 +36,7 @@ import org.apache.kafka.common.TopicPartition;
 /**
  * Copies what a stopped installation keeps only in Kafka to another cluster: the router's state, dead letters, unread
  * records between router and executors, and entries of the operations topic. Each record keeps its partition and its
- * place. Raw topics and destinations are not copied. Every step can be interrupted and repeated. Not thread-safe.
+ * place. Raw topics, destinations and the subscriptions' stream are not copied. Every step can be interrupted and repeated. Not thread-safe.
  */
 public final class ClusterCopy implements AutoCloseable {
 
@@ -139,6 +140,8 @@ public final class ClusterCopy implements AutoCloseable {
                         setOffsets(group).forEach(topic -> begun.add(OperationsKey.BEGUN.prefix(group) + topic)));
         progress.accept("copying the operations topic");
         copyOperations(begun);
+        // The checkpoint was saved before the enrollments were there.
+        new OffsetCheckpoint(config, config.namespace().routerApplicationId()).barOlderRouters();
         requireUnchanged();
     }
 
@@ -190,25 +193,29 @@ public final class ClusterCopy implements AutoCloseable {
     }
 
     /**
-     * Gives a group offsets in the topics in which it had some, and returns those topics. They get no metadata, because
-     * that names old offsets. A destination is read from its end, so that events of a former mirror are not handled.
+     * Gives a group offsets in the topics that it has read, and returns those topics. They get no metadata, because that
+     * names old offsets. The stream is read from its end, so that events of a former mirror are not handled.
      */
     private Set<String> setOffsets(String group) {
+        Topics names = config.topicNames();
         boolean isRouter = group.equals(config.namespace().routerApplicationId());
         Set<String> topics = AdminCalls.describeExisting(
                         to.admin(),
                         oldOffsets(group).keySet().stream()
                                 .map(TopicPartition::topic)
+                                // A catch-up may have left offsets in destinations and in the raw topic.
+                                .filter(topic -> names.isReserved(topic, inventory.subscriptions()))
+                                .filter(topic -> isRouter || !topic.equals(names.rawEvents()))
                                 .toList())
                 .keySet();
         Map<TopicPartition, OffsetAndMetadata> offsets = new HashMap<>();
         newEnds(AdminCalls.listPartitions(to.admin(), topics)).forEach((partition, end) -> {
-            long start = config.topicNames().isReserved(partition.topic(), inventory.subscriptions())
-                    ? mover.note(ROUTER_START + partition)
+            long start = partition.topic().equals(names.subscriptionStream())
+                    ? end
+                    : mover.note(ROUTER_START + partition)
                             .filter(any -> isRouter)
                             .map(Long::parseLong)
-                            .orElse(0L)
-                    : end;
+                            .orElse(0L);
             offsets.put(partition, new OffsetAndMetadata(start));
         });
         if (!offsets.isEmpty()) {

@@ -107,7 +107,7 @@ public record GroupOffsets(Admin admin, Inventory inventory) {
         return inventory.readers().stream().filter(reader -> reader.group().equals(group));
     }
 
-    /** Leaves out the destinations, which keep their partitions. */
+    /** Leaves out the subscriptions' stream, which keeps its partitions, and the topics of a catch-up. */
     private List<String> topicsOf(String group) {
         if (inventory.scrubGroups().contains(group)) {
             return inventory.config().topicNames().doneNotes();

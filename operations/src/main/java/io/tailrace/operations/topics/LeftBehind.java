@@ -1,26 +1,19 @@
 package io.tailrace.operations.topics;
 
-import io.tailrace.broker.client.AdminCalls;
-import io.tailrace.broker.client.KafkaHeaders;
 import io.tailrace.broker.offsets.GroupProgress;
 import io.tailrace.broker.offsets.OffsetMetadata;
+import io.tailrace.broker.offsets.SubscriptionRecords;
 import io.tailrace.broker.read.ScanLimit;
 import io.tailrace.broker.read.TopicScanner;
+import io.tailrace.broker.subscription.Enrollment;
+import io.tailrace.broker.subscription.Enrollments;
 import io.tailrace.broker.topic.OperationsTopic;
-import io.tailrace.broker.topic.RecordedDestinations;
 import io.tailrace.broker.topic.TopicGeneration;
-import io.tailrace.contract.config.RoutesConfig;
-import io.tailrace.contract.config.SubscribedTopics;
-import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.contract.header.HeaderName;
-import io.tailrace.contract.header.Headers;
-import io.tailrace.contract.name.OperationsKey;
-import io.tailrace.contract.name.RowName;
-import io.tailrace.contract.name.Topics;
 import io.tailrace.operations.OperatorDatabase;
 import io.tailrace.operations.TimeWindow;
 import io.tailrace.operations.inbound.InboundTopics;
+import io.tailrace.operations.progress.UnreadEvents;
 import io.tailrace.operations.verify.VerifyRecords;
 import java.time.Clock;
 import java.time.Duration;
@@ -34,12 +27,12 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.common.TopicPartition;
 
 /**
- * Finds unfinished work in what a move leaves on the old cluster: destinations, received topics, and the evidence of
+ * Finds unfinished work in what a move leaves on the old cluster: the subscriptions' stream, received topics, and the evidence of
  * verification. Changes nothing. Stateless.
  *
  * @param admin of the old cluster; closed by the caller
  */
-record LeftBehind(Admin admin, Inventory inventory, RoutesConfig routes) {
+record LeftBehind(Admin admin, Inventory inventory) {
 
     /** A command's place has room for no higher generation of its topic. */
     private static final int MAX_GENERATION = 255;
@@ -63,8 +56,9 @@ record LeftBehind(Admin admin, Inventory inventory, RoutesConfig routes) {
             found.add("The commands topic was replaced too often to keep commands in order. Use a new namespace");
         }
         for (TailraceConfig source : config.eachSource()) {
-            subscriptions(source, inventory)
-                    .forEach(each -> unreadEvent(source, each).ifPresent(found::add));
+            inventory
+                    .currentSubscriptions()
+                    .forEach(name -> unfinished(source, name).ifPresent(found::add));
             unreceived(source).forEach(found::add);
             VerifyRecords.State verified = new VerifyRecords(source).read();
             verified.alarm()
@@ -88,77 +82,41 @@ record LeftBehind(Admin admin, Inventory inventory, RoutesConfig routes) {
                                         .formatted(topic.inbound(), topic.topic()));
     }
 
-    /**
-     * Returns a source's subscriptions with the patterns of their last start. Executors of release 0.1.0 stored none, so
-     * the configured ones stand in.
-     */
-    static List<SubscriptionConfig> subscriptions(TailraceConfig source, Inventory inventory) {
-        Map<String, String> patterns = new OperationsTopic(source).read(OperationsKey.PATTERNS.prefix());
-        return inventory.currentSubscriptions().stream()
-                .flatMap(name -> Optional.ofNullable(patterns.get(group(source, name) + "/last-start"))
-                        .filter(text -> !text.isEmpty())
-                        .map(text -> new SubscriptionConfig(name, text.lines().toList()))
-                        .or(() -> source.subscriptions().stream()
-                                .filter(each -> each.name().equals(name))
-                                .findAny())
-                        .stream())
-                .toList();
+    private Optional<String> unfinished(TailraceConfig source, String name) {
+        Enrollments enrollments = new Enrollments(source);
+        Enrollment enrollment = enrollments.read(name).orElse(null);
+        Optional<String> state;
+        if (enrollment == null) {
+            state = Optional.of("has not begun to read the subscriptions' stream")
+                    .filter(any ->
+                            new SubscriptionRecords(source, name).hasBegun(admin) && !enrollments.isForgotten(name));
+        } else if (enrollment.catchUp().isPresent()) {
+            state = Optional.of("is catching up with earlier events");
+        } else {
+            state = firstUnread(source, UnreadEvents.of(admin, source, name, enrollment))
+                    .map(unread ->
+                            "has not finished %s from offset %d on".formatted(unread.partition(), unread.offset()));
+        }
+        return state.map(each -> ("Subscription %1$s %2$s, and its unread events do not move. Keep the engines stopped,"
+                        + " and run the routers and its executors of this release until 'tailrace status' shows no"
+                        + " backlog. If it was removed, run tailrace subscriptions forget %1$s")
+                .formatted(name, each));
     }
 
-    private static String group(TailraceConfig source, String subscription) {
-        return source.namespace().executorGroup(subscription, source.source().name());
-    }
-
-    static boolean takes(SubscriptionConfig subscription, Headers headers) {
-        return headers.text(HeaderName.CE_TYPE)
-                .flatMap(name -> RowName.event(name).name())
-                .filter(name -> subscription.takes(
-                        name,
-                        name.version(headers.intValue(HeaderName.CE_EVENTVERSION))
-                                .orElse(1)))
-                .isPresent();
-    }
-
-    /** A destination that was created while the executors were stopped has no offsets yet, and is unread from its start. */
-    private Optional<String> unreadEvent(TailraceConfig source, SubscriptionConfig subscription) {
-        Topics names = source.topicNames();
+    /** Only the stream counts, because the unread records of the redelivery topic move. */
+    private static Optional<GroupProgress.Unread> firstUnread(TailraceConfig source, UnreadEvents events) {
         Map<TopicPartition, OffsetMetadata> finished = new HashMap<>();
-        GroupProgress.read(admin, group(source, subscription.name()))
+        events.progress()
+                .only(partition -> partition.topic().equals(source.topicNames().subscriptionStream()))
                 .finishedUpTo()
                 .forEach((partition, offset) -> finished.put(partition, OffsetMetadata.offsetOnly(offset)));
-        if (finished.isEmpty()) {
-            return Optional.empty();
-        }
-        SubscribedTopics subscribed =
-                SubscribedTopics.of(subscription.events(), routes, names, inventory.subscriptions());
-        List<String> topics = Stream.concat(
-                        new RecordedDestinations(source)
-                                .read().keySet().stream().filter(subscribed::contains),
-                        finished.keySet().stream().map(TopicPartition::topic))
-                .filter(topic -> !names.isReserved(topic, inventory.subscriptions()))
-                .toList();
         try (TopicScanner scanner = new TopicScanner(source.kafka(), Map.of())) {
-            List<TopicPartition> partitions = AdminCalls.listPartitions(
-                    admin, AdminCalls.describeExisting(admin, topics).keySet());
             return new GroupProgress(finished)
                     .firstUnread(
                             scanner,
-                            scanner.endOffsets(partitions),
+                            scanner.endOffsets(finished.keySet()),
                             ScanLimit.idle(RecordMover.READ_TIMEOUT),
-                            record -> {
-                                Headers headers = KafkaHeaders.fromKafka(record.headers());
-                                return headers.text(HeaderName.CE_SOURCE).equals(Optional.of(source.ceSource()))
-                                        && takes(subscription, headers);
-                            })
-                    .map(unread -> ("Subscription %s has not finished %s from offset %d on, and destinations do not"
-                                    + " move. Keep the engines stopped, and run its executors until 'tailrace status'"
-                                    + " shows no lag. If it was removed, delete its topics, whose names begin with %s.%s.")
-                            .formatted(
-                                    subscription.name(),
-                                    unread.partition(),
-                                    unread.offset(),
-                                    source.namespace(),
-                                    subscription.name()));
+                            events::takes);
         }
     }
 }

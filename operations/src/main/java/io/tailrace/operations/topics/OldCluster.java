@@ -2,14 +2,13 @@ package io.tailrace.operations.topics;
 
 import io.tailrace.broker.client.AdminCalls;
 import io.tailrace.broker.client.KafkaClients;
-import io.tailrace.broker.offsets.GroupProgress;
 import io.tailrace.broker.topic.OperationsTopic;
 import io.tailrace.broker.topic.PartitionHistory;
 import io.tailrace.broker.topic.PartitionHistory.State;
 import io.tailrace.broker.topic.PartitionHistory.StoredCount;
 import io.tailrace.broker.topic.RecordedDestinations;
 import io.tailrace.contract.StartRefused;
-import io.tailrace.contract.config.RoutesConfig;
+import io.tailrace.contract.config.InboundConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.OperationsKey;
 import java.util.Collection;
@@ -122,11 +121,11 @@ public final class OldCluster implements AutoCloseable {
     }
 
     /** Returns why the namespace cannot leave now, each with its fix. Changes nothing. */
-    public List<String> obstacles(RoutesConfig routes, boolean acceptsLostPayloads) {
+    public List<String> obstacles(boolean acceptsLostPayloads) {
         return Stream.of(
                         parts.runningParts(),
                         parts.unfinishedWork(),
-                        new LeftBehind(admin, inventory, routes).obstacles(),
+                        new LeftBehind(admin, inventory).obstacles(),
                         acceptsLostPayloads ? List.<String>of() : new RawPayloadNeeds(admin, inventory).obstacles())
                 .flatMap(List::stream)
                 .toList();
@@ -162,15 +161,16 @@ public final class OldCluster implements AutoCloseable {
         return parts.settledEnds(AdminCalls.describeExisting(admin, topics).keySet());
     }
 
-    /** Returns the topics that routers have written for consumers, and those that a subscription reads. */
+    /** Returns the topics that routers have written for consumers, and the subscriptions' stream. */
     Map<String, TopicDescription> destinations() {
         Set<String> names =
                 new TreeSet<>(new RecordedDestinations(config).read().keySet());
-        inventory.groups().stream()
-                .flatMap(group -> GroupProgress.read(admin, group).partitions().keySet().stream())
-                .map(TopicPartition::topic)
-                .forEach(names::add);
         names.removeIf(topic -> config.topicNames().isReserved(topic, inventory.subscriptions()));
+        names.add(config.topicNames().subscriptionStream());
+        if (InboundConfig.isConfigured(config)) {
+            // Only subscriptions without an enrollment need it, and those do not move.
+            names.remove(config.topicNames().inboundEvents());
+        }
         return new TreeMap<>(AdminCalls.describeExisting(admin, names));
     }
 

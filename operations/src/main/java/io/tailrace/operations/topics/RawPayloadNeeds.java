@@ -9,13 +9,10 @@ import io.tailrace.broker.store.RowState;
 import io.tailrace.broker.store.StoredRow;
 import io.tailrace.broker.store.StoredRowPrefix;
 import io.tailrace.contract.Plural;
-import io.tailrace.contract.config.ContractsConfig;
 import io.tailrace.contract.config.SourceConfig;
-import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
-import io.tailrace.contract.name.RowName;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.PayloadForm;
 import io.tailrace.contract.record.RecordKind;
@@ -38,7 +35,7 @@ import org.apache.kafka.common.TopicPartition;
 
 /**
  * Finds the waiting and dead events that need their raw record, which a move leaves behind. A subscription reads the
- * payload there if its own record omits it, or if the event comes from an encoded destination. A replay reads it there if
+ * payload there if its own record omits it. A replay reads it there if
  * the outbox lacks the row. Changes nothing. Single use.
  */
 final class RawPayloadNeeds {
@@ -51,8 +48,7 @@ final class RawPayloadNeeds {
     private final Admin admin;
     private final Inventory inventory;
     private final TailraceConfig config;
-    private final ContractsConfig contracts;
-    private final List<SubscriptionConfig> subscriptions;
+
     private final Set<String> rows = new TreeSet<>();
 
     /** @param admin of the old cluster; closed by the caller */
@@ -60,10 +56,6 @@ final class RawPayloadNeeds {
         this.admin = admin;
         this.inventory = inventory;
         this.config = inventory.config();
-        this.contracts = ContractsConfig.of(config);
-        this.subscriptions = config.eachSource().stream()
-                .flatMap(source -> LeftBehind.subscriptions(source, inventory).stream())
-                .toList();
     }
 
     List<String> obstacles() {
@@ -72,9 +64,9 @@ final class RawPayloadNeeds {
             if (!channel.equals(Topics.COMMANDS)
                     && inventory.deadLetterTopics().contains(config.topicNames().deadLetters(channel))) {
                 readDeadLetters(channel);
-                readUnread(channel);
             }
         }
+        inventory.subscriptions().forEach(this::readUnread);
         return rows.isEmpty()
                 ? List.of()
                 : List.of(("Only the old raw topic has the payload of %s: %s. Let waiting events finish, and replay or"
@@ -85,26 +77,13 @@ final class RawPayloadNeeds {
                                 rows.stream().limit(MAX_LISTED).collect(Collectors.joining(", "))));
     }
 
-    private boolean needsRaw(String channel, Headers headers) {
-        return switch (channel) {
-            case Topics.COMMANDS -> false;
-            case Topics.EVENTS ->
-                mayBeEncoded(headers) && subscriptions.stream().anyMatch(each -> LeftBehind.takes(each, headers));
-            default -> isIncomplete(headers);
-        };
+    private static boolean needsRaw(String channel, Headers headers) {
+        return Topics.isSubscriptionName(channel) && isIncomplete(headers);
     }
 
     /** The value of a secret header may be omitted too. */
     private static boolean isIncomplete(Headers headers) {
         return headers.has(PayloadForm.OMITTED) || headers.entries().stream().anyMatch(entry -> entry.value() == null);
-    }
-
-    private boolean mayBeEncoded(Headers headers) {
-        return !contracts.encodedTopics().isEmpty()
-                && headers.text(HeaderName.CE_TYPE)
-                        .flatMap(name -> RowName.event(name).name())
-                        .filter(contracts.contracts()::covers)
-                        .isPresent();
     }
 
     private static String describe(String channel, Headers headers) {
@@ -118,17 +97,16 @@ final class RawPayloadNeeds {
             return;
         }
         LaneView<Optional<Headers>> lanes = new LaneView<>(
-                (lane, place) -> !lane.channel().equals(Topics.COMMANDS),
+                (lane, place) -> Topics.isSubscriptionName(lane.channel()),
                 record -> Optional.of(StoredValues.changelogValue(record, StoredRow::read))
                         .filter(row -> row.prefix().state() != RowState.STOPPED)
                         .map(row -> row.record().headers())
-                        .filter(headers -> isIncomplete(headers) || mayBeEncoded(headers)),
+                        .filter(RawPayloadNeeds::isIncomplete),
                 Integer.MAX_VALUE);
         new CompactedTopicReader(config.kafka(), changelog).scan(any -> true, RecordMover.READ_TIMEOUT, lanes::apply);
         lanes.lanes()
                 .forEach((lane, waiting) -> waiting.values().stream()
                         .flatMap(Optional::stream)
-                        .filter(headers -> needsRaw(lane.channel(), headers))
                         .forEach(headers -> rows.add(describe(lane.channel(), headers))));
     }
 
@@ -175,7 +153,7 @@ final class RawPayloadNeeds {
         try (TopicScanner scanner = new TopicScanner(config.kafka(), Map.of())) {
             for (Inventory.Reader reader : inventory.readers()) {
                 if (reader.topic().equals(names.retry(channel))
-                        || (!channel.equals(Topics.EVENTS) && reader.topic().equals(names.redelivery(channel)))) {
+                        || reader.topic().equals(names.redelivery(channel))) {
                     List<TopicPartition> partitions = inventory.usedPartitions(reader.topic());
                     Map<TopicPartition, Long> start = GroupProgress.read(admin, reader.group())
                             .only(partitions::contains)
@@ -186,7 +164,7 @@ final class RawPayloadNeeds {
                         boolean runsEvent = headers.kind()
                                 .filter(kind -> kind == RecordKind.REPLAY || kind == RecordKind.REDELIVERY)
                                 .isPresent();
-                        if (runsEvent && UnreadRecords.isFor(reader, record) && needsRaw(channel, headers)) {
+                        if (runsEvent && UnreadRecords.isFor(reader, record) && isIncomplete(headers)) {
                             rows.add(describe(channel, headers));
                         }
                     });

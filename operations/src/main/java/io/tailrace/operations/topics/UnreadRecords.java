@@ -42,7 +42,7 @@ public record UnreadRecords(RecordMover mover, int from, int to) {
     }
 
     /** Whether the reader takes the record. */
-    public static boolean isFor(Inventory.Reader reader, ConsumerRecord<byte[], byte[]> record) {
+    static boolean isFor(Inventory.Reader reader, ConsumerRecord<byte[], byte[]> record) {
         return reader.source().isEmpty()
                 || reader.source().get().equals(KafkaHeaders.text(record, HeaderName.CE_SOURCE));
     }

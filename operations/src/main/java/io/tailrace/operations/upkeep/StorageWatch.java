@@ -3,7 +3,6 @@ package io.tailrace.operations.upkeep;
 import io.tailrace.broker.client.ClientSettings;
 import io.tailrace.broker.client.KafkaClients;
 import io.tailrace.broker.topic.TopicRisks;
-import io.tailrace.contract.config.RoutesConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.postgres.Sql;
@@ -47,11 +46,11 @@ final class StorageWatch {
         }
     }
 
-    void checkTopics(TailraceConfig config, RoutesConfig routes) {
+    void checkTopics(TailraceConfig config) {
         TailraceConfig impatient = config.with(ClientSettings.withShortTimeouts(config.kafka(), KAFKA_TIMEOUT));
         try (Admin admin = KafkaClients.admin(impatient.kafka())) {
             TopicRisks check = new TopicRisks(admin, impatient);
-            List<String> found = check.all(routes);
+            List<String> found = check.all();
             found.stream()
                     .filter(risk -> !risks.contains(risk))
                     .forEach(risk -> LOG.warn("Kafka may remove records that are still needed: {}", risk));

@@ -14,21 +14,22 @@ import io.tailrace.broker.read.TopicFollower;
 import io.tailrace.broker.read.TopicScanner;
 import io.tailrace.broker.store.StoredRow;
 import io.tailrace.broker.store.StoredRowPrefix;
+import io.tailrace.broker.subscription.Enrollments;
 import io.tailrace.broker.topic.RecordedSubscriptions;
 import io.tailrace.contract.Deadline;
-import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.CommitTime;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
-import io.tailrace.contract.name.RowName;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.RecordKind;
+import io.tailrace.contract.route.RoutePattern;
 import io.tailrace.operations.OperationFailedException;
 import io.tailrace.operations.OperatorDatabase;
 import io.tailrace.operations.StoredValues;
 import io.tailrace.operations.lanes.LaneView;
+import io.tailrace.operations.progress.UnreadEvents;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayDeque;
@@ -39,14 +40,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.BiPredicate;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.AuthorizationException;
 import org.jspecify.annotations.Nullable;
@@ -88,7 +89,11 @@ final class UndeliveredEventIds {
     /** What is left of the backlog that the last turn was reading. */
     private @Nullable Range unread;
 
-    private record Range(Map<TopicPartition, Long> from, Map<TopicPartition, Long> ends) {}
+    private record Range(
+            Map<TopicPartition, Long> from,
+            Map<TopicPartition, Long> ends,
+            Predicate<ConsumerRecord<byte[], byte[]>> isWanted,
+            boolean isContinued) {}
 
     private record Turn(Admin admin, TopicScanner scanner, Deadline end) {}
 
@@ -154,12 +159,12 @@ final class UndeliveredEventIds {
         List<TopicPartition> inputs = Stream.of(topics.rawEvents(), topics.retry(Topics.EVENTS))
                 .flatMap(topic -> turn.scanner().partitionsIfAny(topic).stream())
                 .toList();
-        return readUnread(
-                turn,
-                config.namespace().routerApplicationId(),
-                progress -> progress.only(inputs::contains).including(inputs),
-                (topic, headers) -> true,
-                "Let the router catch up");
+        String group = config.namespace().routerApplicationId();
+        if (unread == null) {
+            GroupProgress progress = new OffsetCheckpoint(config, group).progress(turn.admin());
+            unread = rangeOf(progress.only(inputs::contains).including(inputs), ends -> ends, any -> true);
+        }
+        return readUnread(turn, unread, group, "Let the router catch up");
     }
 
     private boolean readLanes(TopicScanner scanner) {
@@ -185,23 +190,29 @@ final class UndeliveredEventIds {
 
     /** Includes those whose executors are down, which the configuration of a pass lacks. */
     private boolean addSubscriptions() {
-        Map<String, SubscriptionConfig> all = new TreeMap<>(new RecordedSubscriptions(config).read());
-        config.subscriptions().forEach(each -> all.put(each.name(), each));
-        all.values().forEach(each -> places.add(turn -> readSubscription(turn, each)));
+        Set<String> all = new TreeSet<>(config.subscriptionNames());
+        all.addAll(new RecordedSubscriptions(config).read().keySet());
+        all.addAll(new Enrollments(config).read().keySet());
+        all.forEach(name -> places.add(turn -> readSubscription(turn, name)));
         return true;
     }
 
-    private boolean readSubscription(Turn turn, SubscriptionConfig subscription) {
-        String name = subscription.name();
+    private boolean readSubscription(Turn turn, String name) {
         String group = config.namespace().executorGroup(name, config.source().name());
-        String redelivery = config.topicNames().redelivery(name);
         try {
-            // The group keeps its offset in a topic that it no longer reads, whose events must not count.
+            if (unread == null) {
+                // Without an enrollment, the patterns with which the subscription will go on are not known.
+                UnreadEvents events = new Enrollments(config)
+                        .read(name)
+                        .map(enrollment -> UnreadEvents.of(turn.admin(), config, name, enrollment))
+                        .orElseGet(() ->
+                                UnreadEvents.inDestinations(turn.admin(), config, name, List.of(RoutePattern.ALL)));
+                unread = rangeOf(events.progress(), events::limit, events::takes);
+            }
             return readUnread(
                     turn,
+                    unread,
                     group,
-                    progress -> progress,
-                    (topic, headers) -> topic.equals(redelivery) || takes(subscription, headers),
                     "Let subscription %s catch up, or run 'tailrace subscriptions forget %s' if it was removed"
                             .formatted(name, name));
         } catch (AuthorizationException e) {
@@ -211,32 +222,18 @@ final class UndeliveredEventIds {
         }
     }
 
-    private static boolean takes(SubscriptionConfig subscription, Headers headers) {
-        return headers.text(HeaderName.CE_TYPE)
-                .flatMap(name -> RowName.event(name).name())
-                .filter(name -> subscription.takes(
-                        name,
-                        name.version(headers.intValue(HeaderName.CE_EVENTVERSION))
-                                .orElse(1)))
-                .isPresent();
+    private Range rangeOf(
+            GroupProgress progress,
+            UnaryOperator<Map<TopicPartition, Long>> limit,
+            Predicate<ConsumerRecord<byte[], byte[]>> isWanted) {
+        Map<TopicPartition, Long> from = progress.finishedUpTo();
+        Map<TopicPartition, Long> ends =
+                from.isEmpty() ? Map.of() : AdminCalls.highWatermarks(config.kafka(), List.copyOf(from.keySet()));
+        return new Range(from, limit.apply(ends), isWanted, false);
     }
 
     /** Returns whether the group's backlog was read to its end. */
-    private boolean readUnread(
-            Turn turn,
-            String group,
-            UnaryOperator<GroupProgress> inputs,
-            BiPredicate<String, Headers> isWanted,
-            String remedy) {
-        Range range = unread;
-        if (range == null) {
-            Map<TopicPartition, Long> from = inputs.apply(new OffsetCheckpoint(config, group).progress(turn.admin()))
-                    .finishedUpTo();
-            if (from.isEmpty()) {
-                return true;
-            }
-            range = new Range(from, AdminCalls.highWatermarks(config.kafka(), List.copyOf(from.keySet())));
-        }
+    private boolean readUnread(Turn turn, Range range, String group, String remedy) {
         long old = clock.instant()
                 .minus(config.retention().done())
                 .plus(AGE_MARGIN)
@@ -248,7 +245,7 @@ final class UndeliveredEventIds {
                 .scan(range.from(), range.ends(), ScanLimit.idle(READ_TIMEOUT), isTurnOver, record -> {
                     hasRead.set(true);
                     Headers headers = KafkaHeaders.fromKafka(record.headers());
-                    if (mayBePurged(headers, old) && isWanted.test(record.topic(), headers)) {
+                    if (mayBePurged(headers, old) && range.isWanted().test(record)) {
                         headers.text(HeaderName.CE_ID).ifPresent(this::add);
                         if (ids.size() > MAX_EVENTS) {
                             throw tooMany(remedy);
@@ -260,7 +257,7 @@ final class UndeliveredEventIds {
             unread = null;
             return true;
         }
-        if (unread == null) {
+        if (!range.isContinued()) {
             LOG.info(
                     "Old events are deleted only after upkeep has read the long backlog of {}. {}: source={}",
                     group,
@@ -269,7 +266,7 @@ final class UndeliveredEventIds {
         }
         Map<TopicPartition, Long> ends = new HashMap<>(range.ends());
         ends.keySet().retainAll(result.stoppedAt().keySet());
-        unread = new Range(result.stoppedAt(), ends);
+        unread = new Range(result.stoppedAt(), ends, range.isWanted(), true);
         return false;
     }
 

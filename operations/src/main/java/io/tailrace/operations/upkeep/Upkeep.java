@@ -3,7 +3,6 @@ package io.tailrace.operations.upkeep;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.tailrace.broker.client.FailureKinds;
 import io.tailrace.broker.client.KafkaErrors;
-import io.tailrace.broker.topic.RecordedRules;
 import io.tailrace.contract.BackgroundLoop;
 import io.tailrace.contract.Deadline;
 import io.tailrace.contract.Health;
@@ -253,7 +252,7 @@ public final class Upkeep implements Part {
         }
         discovered.keySet().retainAll(all.subscriptionNames());
         metrics.retainOverdue(all.channels());
-        storage.checkTopics(all, new RecordedRules(config).routesOrOwn());
+        storage.checkTopics(all);
         for (String name : all.subscriptionNames()) {
             if (!config.subscriptionNames().contains(name) && !discovered.containsKey(name)) {
                 discovered.put(name, new LostRowReconciler(all, name, rhythm.overdue(), metrics, clock));

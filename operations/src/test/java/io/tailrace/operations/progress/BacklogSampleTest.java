@@ -3,14 +3,15 @@ package io.tailrace.operations.progress;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.withinPercentage;
 
+import io.tailrace.broker.client.KafkaHeaders;
 import io.tailrace.broker.offsets.OffsetMetadata;
 import io.tailrace.broker.offsets.PartitionBacklog;
-import io.tailrace.contract.config.SubscriptionConfig;
+import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.record.Bytes;
 import java.util.List;
-import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.UUID;
+import java.util.function.Predicate;
 import java.util.stream.LongStream;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.junit.jupiter.api.Test;
@@ -24,24 +25,25 @@ class BacklogSampleTest {
     void countsTheRowsThatAnExecutorHoldsBehindEachKey() {
         List<Long> heads = LongStream.range(0, KEYS).boxed().toList();
 
-        assertThat(estimate(new OffsetMetadata(true, 0, END, heads), Optional.empty()))
+        assertThat(estimate(new OffsetMetadata(true, 0, END, heads), any -> true))
                 .isCloseTo(END, withinPercentage(5));
-        assertThat(estimate(new OffsetMetadata(true, 0, END, List.of(0L)), Optional.empty()))
+        assertThat(estimate(new OffsetMetadata(true, 0, END, List.of(0L)), any -> true))
                 .isCloseTo(100, withinPercentage(5));
     }
 
     @Test
     void leavesOutTheEventsOfOtherSubscriptions() {
-        var billing = new SubscriptionConfig("billing", List.of("sales.paid"));
 
-        assertThat(estimate(OffsetMetadata.offsetOnly(0), Optional.of(billing))).isEqualTo(1_250);
+        assertThat(estimate(
+                        OffsetMetadata.offsetOnly(0),
+                        record -> "sales.paid".equals(KafkaHeaders.text(record, HeaderName.CE_TYPE))))
+                .isEqualTo(1_250);
     }
 
     @Test
     void findsLongJobsThatLieFarApart() {
         var progress = new OffsetMetadata(true, 0, END, List.of(0L, 3_001L));
-        var sample =
-                new BacklogSample(new PartitionBacklog(progress, 0, OptionalLong.of(0), 1, END), Optional.empty(), 0);
+        var sample = new BacklogSample(new PartitionBacklog(progress, 0, OptionalLong.of(0), 1, END), any -> true, 0);
         LongStream.range(0, 1_000).forEach(offset -> sample.add(record(offset, "key-" + offset)));
         assertThat(sample.front().restSinceMs()).as("before the second is read").isPresent();
 
@@ -63,8 +65,8 @@ class BacklogSampleTest {
         return record;
     }
 
-    private static double estimate(OffsetMetadata progress, Optional<SubscriptionConfig> subscription) {
-        var sample = new BacklogSample(new PartitionBacklog(progress, 0, OptionalLong.of(0), 1, END), subscription, 0);
+    private static double estimate(OffsetMetadata progress, Predicate<ConsumerRecord<byte[], byte[]>> takes) {
+        var sample = new BacklogSample(new PartitionBacklog(progress, 0, OptionalLong.of(0), 1, END), takes, 0);
         for (int offset = 0; !sample.isFull(); offset++) {
             var record = new ConsumerRecord<>("rows", 0, offset, new byte[0], new byte[0]);
             record.headers()

@@ -77,14 +77,17 @@ class RetentionWithoutExpiryTest {
             runPass(config, metrics, connection);
             StorageWatch storage = new StorageWatch(config.source().tables(), metrics);
             storage.measureTables(connection);
-            stack.createTopic("events.a", 1, Map.of("cleanup.policy", "compact"));
-            storage.checkTopics(config, config.router().routes());
+            stack.createTopic("subscription-stream", 5, Map.of("cleanup.policy", "compact"));
+            storage.checkTopics(config);
         }
 
         assertThat(tables.rows()).containsExactly(2, 3, 5, 6, 7);
         assertThat(tables.query("SELECT count(*) FROM tailrace.outbox o JOIN tailrace.delivery d ON d.event_id = o.id"))
                 .isEqualTo("2");
-        assertThat(TopicRisks.stored(config)).singleElement().asString().contains("events.a is compacted");
+        assertThat(TopicRisks.stored(config))
+                .singleElement()
+                .asString()
+                .contains("subscription-stream", "cleanup.policy");
         assertThat(registry.get("tailrace.upkeep.purge.blocked").gauge().value())
                 .isZero();
         assertThat(registry.get("tailrace.upkeep.unsafe.topic.settings").gauge().value())

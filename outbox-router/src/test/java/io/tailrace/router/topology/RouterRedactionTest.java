@@ -16,6 +16,8 @@ import static io.tailrace.contract.header.HeaderName.TURN;
 import static io.tailrace.contract.header.HeaderName.WAIT;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tailrace.broker.subscription.Enrollment;
+import io.tailrace.broker.subscription.Enrollments;
 import io.tailrace.contract.config.RedactConfig;
 import io.tailrace.contract.config.RedactConfig.Scrub;
 import io.tailrace.contract.config.RoutesConfig;
@@ -25,9 +27,13 @@ import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.RecordKind;
+import io.tailrace.contract.route.OnDeadLetter;
+import io.tailrace.router.routing.Subscribers;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
@@ -79,6 +85,24 @@ class RouterRedactionTest {
             event(driver, "b", "sales.order-placed", PAYLOAD_OF_A);
 
             assertThat(driver.readIds(DESTINATION_TOPIC)).containsExactly("a", "b");
+            assertThat(driver.readIds(RETRY)).containsExactly("b");
+        }
+    }
+
+    @Test
+    void doesNotRequestScrubForEventOfAPatternThatHasEndedSince() {
+        try (RouterTestDriver driver = new RouterTestDriver(ROUTES, CARDS)) {
+            Map<String, Enrollment.Span> spans =
+                    Map.of("sales.refunded", Enrollment.Span.ADDED.endedAt(Instant.parse("2100-01-01T00:00:00Z")));
+            driver.enrollments = new Subscribers.Recorded(
+                    Map.of(
+                            new Enrollments.Key("refunds", "shop"),
+                            new Enrollment("refunds", OnDeadLetter.AUTO, spans, List.of(), true, Optional.empty())),
+                    true);
+            event(driver, "a", "sales.refunded", PAYLOAD_OF_A);
+            event(driver, "b", "sales.order-placed", PAYLOAD_OF_A);
+
+            assertThat(driver.readIds("shop.subscription-stream")).containsExactly("a");
             assertThat(driver.readIds(RETRY)).containsExactly("b");
         }
     }

@@ -89,7 +89,6 @@ public final class StatusVerb extends Verb.WithOutput {
         List<String> problems = new ArrayList<>(report.problems());
         DirectReadings readings = new DirectReadings(
                 patient,
-                patient.router().routes(),
                 report,
                 source -> Objects.requireNonNull(engines.get(source.name())).refusals(),
                 tooFew,

@@ -38,7 +38,7 @@ import picocli.CommandLine.Option;
             "  tailrace topics grow --to 12 --dry-run    count the new partitions, and list what is in the way",
             "  tailrace topics grow --to 12",
             "",
-            "The configuration must have all sources of the namespace. Destinations keep their partitions."
+            "The configuration must have all sources of the namespace. Destinations and the subscriptions' stream keep their partitions."
         })
 final class GrowVerb extends Verb.WithOutput {
 
@@ -57,12 +57,6 @@ final class GrowVerb extends Verb.WithOutput {
     @Option(names = "--dry-run", description = "Change nothing. Safe to use while the parts run.")
     private boolean dryRun;
 
-    @Option(
-            names = "--keep-backlog",
-            description = "Accept encoded events that a subscription has not handled yet."
-                    + " Use it only if no executor is older than 0.5.")
-    private boolean keepsBacklog;
-
     @Mixin
     final OperatorOptions.WithReason operator = new OperatorOptions.WithReason();
 
@@ -74,8 +68,8 @@ final class GrowVerb extends Verb.WithOutput {
         Shared<SharedKafka> clients = SharedKafka.hold(stated.kafka());
         try (clients;
                 Admin admin = KafkaClients.admin(stated.kafka());
-                Growth growth = new Growth(
-                        admin, TopicDefaults.fitted(stated), to, keepsBacklog, Clock.systemUTC(), new Progress())) {
+                Growth growth =
+                        new Growth(admin, TopicDefaults.fitted(stated), to, Clock.systemUTC(), new Progress())) {
             Growth.Size size = growth.size();
             if (size.from() == to) {
                 print(size, "nothing, because the namespace has this count", next(stated));

@@ -124,18 +124,4 @@ class InboundConfigTest {
         file.putAll(tree("inbound.crm.topics", "leads"));
         assertThatThrownBy(() -> read(file)).hasMessageContaining("needs the topic " + PRIVATE);
     }
-
-    @Test
-    void subscriptionReadsThePrivateTopicWithoutAnyRoute() {
-        TailraceConfig config = read(minimalWith("router.routes.default", "none"));
-        SubscribedTopics some =
-                SubscribedTopics.of(List.of("crm.*"), config.router().routes(), config.topicNames(), List.of());
-        SubscribedTopics none =
-                SubscribedTopics.of(List.of(), config.router().routes(), config.topicNames(), List.of());
-
-        assertThat(some.isRoutedTo(PRIVATE)).isTrue();
-        assertThat(some.contains("other.inbound-events")).isFalse();
-        assertThat(some.literalNames()).as("the absent topic is not hidden").isEmpty();
-        assertThat(none.contains(PRIVATE)).as("new to a new subscription").isFalse();
-    }
 }

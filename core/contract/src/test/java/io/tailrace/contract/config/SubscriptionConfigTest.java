@@ -8,8 +8,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tailrace.contract.config.ExecutorConfig.MissingHandler;
 import io.tailrace.contract.config.SubscriptionConfig.From;
-import io.tailrace.contract.name.Namespace;
-import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.retry.RetryPolicy;
 import io.tailrace.contract.route.OnDeadLetter;
 import java.time.Duration;
@@ -98,61 +96,5 @@ class SubscriptionConfigTest {
                 .singleElement()
                 .asString()
                 .contains("is written by Tailrace");
-    }
-
-    @Test
-    void subscribesToTopicsOfAllOverlappingRoutes() {
-        RoutesConfig routes = new RoutesConfig(
-                RoutesConfig.Default.CONTEXT,
-                List.of(
-                        new RoutesConfig.Rule("sales.order", "orders").withLegacyTopic("old.{context}"),
-                        new RoutesConfig.Rule("sales.order.v2", "orders-{version}"),
-                        new RoutesConfig.Rule("sales.*", "{name}.x"),
-                        new RoutesConfig.Rule("stock.*", "stock")));
-        SubscribedTopics name = topics(routes, "sales.order");
-        assertThat(List.of("orders", "old.sales", "orders-2", "sales.order.x", "shop.events.sales"))
-                .allMatch(name::contains);
-        assertThat(List.of("stock", "orders-3", "ordersx", "sales.refund.x", "shop.events.stock", "xshop.events.sales"))
-                .noneMatch(name::contains);
-        SubscribedTopics prefix = topics(routes, "sales.*");
-        assertThat(List.of("orders", "sales.refund.x", "shop.events.sales")).allMatch(prefix::contains);
-        assertThat(prefix.contains("stock")).isFalse();
-        SubscribedTopics all = topics(routes, "*");
-        assertThat(List.of("stock", "orders", "shop.events.anything")).allMatch(all::contains);
-        assertThat(List.of("shop.events.retry", "shop.events.dlq", "shop.raw.events", "shop.billing.redelivery"))
-                .noneMatch(all::contains);
-        SubscribedTopics none = topics(new RoutesConfig(RoutesConfig.Default.NONE, List.of()), "sales.*");
-        assertThat(none.contains("shop.events.sales")).isFalse();
-    }
-
-    @Test
-    void topicIsCopiedOnlyIfAllItsEventsAreMirrored() {
-        RoutesConfig.Rule migrating = new RoutesConfig.Rule("sales.order", "orders").withLegacyTopic("old.{context}");
-        SubscribedTopics topics = topics(new RoutesConfig(RoutesConfig.Default.NONE, List.of(migrating)), "sales.*");
-        assertThat(topics.isCopied("orders", List.of("old.sales"))).isTrue();
-        assertThat(topics.isCopied("old.sales", List.of("orders"))).isTrue();
-        assertThat(topics.isCopied("orders", List.of("old.stock"))).isFalse();
-        RoutesConfig.Rule unmirrored = new RoutesConfig.Rule("sales.refund", "orders");
-        SubscribedTopics mixed =
-                topics(new RoutesConfig(RoutesConfig.Default.NONE, List.of(migrating, unmirrored)), "sales.*");
-        assertThat(mixed.isCopied("orders", List.of("old.sales")))
-                .as("refunds have no second topic")
-                .isFalse();
-    }
-
-    @Test
-    void topicsThatOnlyOtherEventsReachAreNotRoutedTo() {
-        List<RoutesConfig.Rule> rules = List.of(
-                new RoutesConfig.Rule("*", "everything"),
-                new RoutesConfig.Rule("sales.*", "{name}"),
-                new RoutesConfig.Rule("sales.refund", "refunds"));
-        SubscribedTopics topics = topics(new RoutesConfig(RoutesConfig.Default.CONTEXT, rules), "sales.*");
-
-        assertThat(List.of("sales.order", "refunds")).allMatch(topics::isRoutedTo);
-        assertThat(List.of("everything", "shop.events.sales", "hr.salaries")).noneMatch(topics::isRoutedTo);
-    }
-
-    private static SubscribedTopics topics(RoutesConfig routes, String events) {
-        return SubscribedTopics.of(List.of(events), routes, new Topics(new Namespace("shop")), List.of("billing"));
     }
 }

@@ -15,6 +15,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
@@ -231,8 +232,10 @@ public record OffsetCheckpoint(TailraceConfig config, String group) {
     /**
      * Whether finished rows must not be purged, because the group may read their records again after a restore. Updates
      * the checkpoint first, so that a later restore does not return to purged rows.
+     *
+     * @param isRead false for a partition that the group no longer reads, where its offset never advances
      */
-    public boolean needsFinishedRows(Admin admin) {
+    public boolean needsFinishedRows(Admin admin, Predicate<TopicPartition> isRead) {
         Map<TopicPartition, OffsetAndMetadata> committed = AdminCalls.committedOffsets(admin, group);
         Map<String, String> stored = readStored();
         if (committed.isEmpty()) {
@@ -242,7 +245,8 @@ public record OffsetCheckpoint(TailraceConfig config, String group) {
             save(admin, Boolean.parseBoolean(stored.get(ACTIVE_KEY)), stored);
         }
         Map<TopicPartition, OffsetAndMetadata> ends = parse(admin, stored.get(REREAD_KEY));
-        // The offset of a topic that the group no longer reads never advances, but its records expire.
+        ends.keySet().removeIf(isRead.negate());
+        // Records that have expired are not read again.
         Map<TopicPartition, Long> starts = AdminCalls.listOffsets(admin, ends.keySet(), OffsetSpec.earliest());
         return ends.entrySet().stream().anyMatch(end -> {
             OffsetAndMetadata offset = committed.get(end.getKey());

@@ -1,9 +1,6 @@
 package io.tailrace.broker.topic;
 
 import io.tailrace.broker.client.AdminCalls;
-import io.tailrace.contract.config.RoutesConfig;
-import io.tailrace.contract.config.SubscribedTopics;
-import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.OperationsKey;
 import java.util.ArrayList;
@@ -36,7 +33,7 @@ public record TopicRisks(Admin admin, TailraceConfig config) {
 
     private static final String PREFIX = OperationsKey.TOPIC_RISKS.prefix();
 
-    /** Returns what the upkeep of each source has found last, for a process that does not know the current routes. */
+    /** Returns what the upkeep of each source has found last, which is cheaper than to look again. */
     public static List<String> stored(TailraceConfig config) {
         Map<String, String> bySource = new OperationsTopic(config).read(PREFIX);
         return config.sources().stream()
@@ -52,43 +49,11 @@ public record TopicRisks(Admin admin, TailraceConfig config) {
         }
     }
 
-    /** Returns the risks of Tailrace's own topics and of those that subscriptions read, each with its remedy. */
-    public List<String> all(RoutesConfig routes) {
-        Set<String> existing = AdminCalls.await(admin.listTopics().names());
-        List<String> risks = new ArrayList<>(ofOwnTopics());
-        for (SubscriptionConfig subscription : config.subscriptions()) {
-            SubscribedTopics read =
-                    SubscribedTopics.of(subscription.events(), routes, config.topicNames(), config.subscriptionNames());
-            risks.addAll(ofDestinations(
-                    subscription.name(),
-                    existing.stream().filter(read::isRoutedTo).toList()));
-        }
-        return risks;
-    }
-
-    /**
-     * Accepts a compacted destination that keeps each record for seven days, Kafka's default retention. Retention is no
-     * such risk, because an executor notices that its offset is gone.
-     */
-    public List<String> ofDestinations(String subscription, Collection<String> topics) {
-        long needed = TopicSpec.COMPACTION_LAG_MS;
-        List<String> risks = new ArrayList<>();
-        settings(topics).forEach((topic, settings) -> {
-            if (settings.getOrDefault(TopicConfig.CLEANUP_POLICY_CONFIG, "")
-                            .contains(TopicConfig.CLEANUP_POLICY_COMPACT)
-                    && Long.parseLong(settings.getOrDefault(TopicConfig.MIN_COMPACTION_LAG_MS_CONFIG, "0")) < needed) {
-                risks.add(("topic %1$s is compacted, so subscription %2$s skips events whenever it is behind."
-                                + " Delay the compaction with: kafka-configs.sh --bootstrap-server %3$s --alter"
-                                + " --entity-type topics --entity-name %1$s --add-config min.compaction.lag.ms=%4$s")
-                        .formatted(topic, subscription, config.kafka().bootstrapServers(), needed));
-            }
-        });
-        return risks;
-    }
-
-    private List<String> ofOwnTopics() {
+    /** Returns the risks of Tailrace's own topics, each with its remedy. */
+    public List<String> all() {
         TopicCatalog catalog = new TopicCatalog(config.topicNames(), config.topics());
         List<TopicSpec> specs = new ArrayList<>(catalog.all(config.subscriptionNames()));
+        specs.add(catalog.subscriptionStream(1));
         for (String state :
                 List.of("lane-changelog", "parked-changelog", "due-changelog", "past-changelog", "offsets")) {
             specs.add(catalog.compactedSpec(

@@ -380,7 +380,7 @@ class GrowTest {
         Shared<SharedKafka> clients = SharedKafka.hold(pipeline.config().kafka());
         try (clients;
                 Admin admin = stack.admin();
-                Growth growth = new Growth(admin, pipeline.config(), TO, false, Clock.systemUTC(), listener)) {
+                Growth growth = new Growth(admin, pipeline.config(), TO, Clock.systemUTC(), listener)) {
             growth.run();
         }
     }

@@ -155,8 +155,7 @@ class GrowingSwarmTest {
                     }
                 }
             };
-            return new Growth(
-                    testbed.admin, testbed.childSettings().config(), nextCount(), false, Clock.systemUTC(), killer);
+            return new Growth(testbed.admin, testbed.childSettings().config(), nextCount(), Clock.systemUTC(), killer);
         }
 
         @Override

@@ -10,7 +10,7 @@ import io.tailrace.testkit.Stack;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Tests that an erasure binds a subscription that did not exist at the time. */
+/** Tests that an erasure binds a subscription that did not exist or did not run at the time. */
 @RealParts
 @Tag("long")
 class LaterSubscriptionTest {
@@ -48,6 +48,27 @@ class LaterSubscriptionTest {
             pipeline.parts.run("subscriptions rerun billing --since 1h");
             await().atMost(VerifiedPipeline.TIMEOUT)
                     .untilAsserted(() -> assertThat(pipeline.app.effectsOf("k")).containsExactly(4, 5, 4, 5));
+        }
+    }
+
+    @Test
+    void skipsAnErasedEventThatOnlyTheStreamStillHas(Stack stack) throws Exception {
+        try (VerifiedPipeline pipeline =
+                new VerifiedPipeline(stack, settings -> settings.subscription(BillingHandler.BILLING, "sales.*"))) {
+            pipeline.parts.start(PipelineStage.ROUTER, PipelineStage.ENGINE);
+            pipeline.startExecutor();
+            pipeline.stopExecutor();
+            stack.execute(EMIT.formatted(1, "acme"), EMIT.formatted(2, "other"));
+            pipeline.awaitRecords(pipeline.parts.topics().subscriptionStream(), 2);
+            pipeline.deleteRecords(pipeline.parts.topics().rawEvents());
+            pipeline.deleteRecords(pipeline.sales);
+
+            assertThat(pipeline.parts.run("erase --tenant acme --full")).contains("subscription-stream");
+
+            pipeline.startExecutor();
+            await().atMost(VerifiedPipeline.TIMEOUT)
+                    .until(() -> pipeline.app.effectsOf("k").contains(2));
+            assertThat(pipeline.app.effectsOf("k")).containsExactly(2);
         }
     }
 }

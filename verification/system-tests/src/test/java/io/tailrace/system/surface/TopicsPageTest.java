@@ -46,6 +46,7 @@ class TopicsPageTest {
         List<TopicSpec> topics = new ArrayList<>(catalog.all(List.of("<subscription>")));
         topics.add(catalog.destination(config.topicNames().defaultDestination("<first segment>")));
         topics.add(catalog.destination(config.topicNames().inboundEvents()));
+        topics.add(catalog.destination(config.topicNames().subscriptionStream()));
         topics.addAll(RouterTopology.changelogs(config));
         topics.add(new HistoryTopic(config).spec());
         topics.add(OffsetJournal.spec(config));
