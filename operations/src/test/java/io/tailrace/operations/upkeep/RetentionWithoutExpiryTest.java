@@ -77,7 +77,7 @@ class RetentionWithoutExpiryTest {
             runPass(config, metrics, connection);
             StorageWatch storage = new StorageWatch(config.source().tables(), metrics);
             storage.measureTables(connection);
-            stack.createTopic("subscription-stream", 5, Map.of("cleanup.policy", "compact"));
+            stack.createTopic("subscription-stream", 5, Map.of("cleanup.policy", "compact", "retention.ms", "-1"));
             storage.checkTopics(config);
         }
 

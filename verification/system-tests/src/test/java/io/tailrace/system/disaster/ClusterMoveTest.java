@@ -9,10 +9,14 @@ import io.tailrace.broker.client.AdminCalls;
 import io.tailrace.broker.client.ClientSettings;
 import io.tailrace.broker.client.KafkaClients;
 import io.tailrace.broker.offsets.TopicLosses;
+import io.tailrace.broker.subscription.CatchUp;
+import io.tailrace.broker.subscription.Enrollments;
+import io.tailrace.broker.topic.OperationsTopic;
 import io.tailrace.cli.topics.ClusterMove;
 import io.tailrace.contract.Part;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.name.OperationsKey;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.embedded.EmbeddedBroker;
 import io.tailrace.embedded.harness.SqlRunner;
@@ -35,6 +39,7 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicReference;
@@ -113,6 +118,11 @@ class ClusterMoveTest {
                         .hasMessageContaining("has moved to another Kafka cluster");
             }
 
+            assertThat(new OperationsTopic(pipeline.config())
+                            .read(OperationsKey.OFFSETS.prefix())
+                            .values())
+                    .as("a router that writes no stream cannot start")
+                    .anyMatch(offsets -> offsets.contains("upgrade-this-router"));
             start(pipeline);
             shop.finish();
             assertThat(pipeline.run(on(stack.bootstrapServers()), "verify", 3)).contains("has moved");
@@ -226,6 +236,34 @@ class ClusterMoveTest {
             assertThat(pipeline.run(shop.useNewCluster(), 3))
                     .contains("Subscription invoicing has not finished")
                     .doesNotContain("Subscription billing");
+        }
+    }
+
+    @Test
+    void refusesASubscriptionThatHasNotReachedTheStream(Stack stack, @TempDir Path directory) throws Exception {
+        try (MovingShop shop = shop(stack, directory, settings -> settings)) {
+            TestPipeline pipeline = shop.pipeline;
+            start(pipeline);
+            shop.awaitFlow();
+            TailraceConfig old = pipeline.config();
+            String dryRun = shop.useNewCluster() + " --dry-run";
+            shop.awaitDrained(dryRun);
+            pipeline.stop(PipelineStage.EXECUTOR);
+            Enrollments enrollments = new Enrollments(old);
+
+            CatchUp catchUp =
+                    new CatchUp(CatchUp.Origin.RAW, List.of("sales.*"), "id", List.of(0L), Optional.empty());
+            enrollments.write(BILLING, enrollments.read(BILLING).orElseThrow().with(Optional.of(catchUp)));
+            assertThat(pipeline.run(dryRun, 3)).contains("Subscription billing is catching up");
+
+            new OperationsTopic(old)
+                    .delete(
+                            OperationsKey.ENROLLMENT.prefix(BILLING),
+                            List.of(old.source().name()));
+            assertThat(pipeline.run(dryRun, 3)).contains("Subscription billing has not begun");
+
+            enrollments.forget(BILLING);
+            assertThat(pipeline.run(dryRun, 3)).doesNotContain("Subscription billing");
         }
     }
 

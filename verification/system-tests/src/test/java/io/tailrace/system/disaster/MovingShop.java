@@ -221,7 +221,8 @@ final class MovingShop implements AutoCloseable {
     void awaitDrained(String dryRun) {
         awaitUntil("routers and executors have finished", () -> {
             String output = pipeline.run(dryRun, 3);
-            return !output.contains("have not read") && !output.contains("has not finished");
+            return Stream.of("have not read", "has not finished", "is catching up")
+                    .noneMatch(output::contains);
         });
     }
 

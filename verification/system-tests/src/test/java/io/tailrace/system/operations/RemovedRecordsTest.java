@@ -70,22 +70,24 @@ class RemovedRecordsTest {
             new VerifyRecords(pipeline.parts.config())
                     .write(new VerifyRecords.State(Optional.empty(), Optional.of(alarm), Optional.empty()));
             assertThat(pipeline.parts.run("status -o json"))
-                    .contains("rows-wrong", pipeline.sales + " is compacted", "min.compaction.lag.ms=604800000");
+                    .contains("rows-wrong")
+                    .doesNotContain("topic-unsafe");
             assertThat(pipeline.parts.run("verify", 3)).contains("3 of 6 rows (50 %)");
 
             String changelog = stack.namespace() + ".router-lane-changelog";
             Topics topics = pipeline.parts.topics();
-            set(pipeline, pipeline.sales, "min.compaction.lag.ms", "604800000");
+            set(pipeline, pipeline.stream, "cleanup.policy", "compact");
             set(pipeline, topics.rawEvents(), "cleanup.policy", "compact");
             set(pipeline, topics.commands(), "retention.bytes", "1000000");
             set(pipeline, changelog, "cleanup.policy", "delete");
             await().atMost(TIMEOUT)
                     .untilAsserted(() -> assertThat(pipeline.parts.run("status -o json"))
                             .contains(
+                                    pipeline.stream + ": cleanup.policy must be delete",
                                     topics.rawEvents() + ": cleanup.policy must be delete",
                                     topics.commands() + ": retention.bytes must be -1",
                                     changelog + ": cleanup.policy must be compact")
-                            .doesNotContain("is compacted", "rows-wrong"));
+                            .doesNotContain(pipeline.sales + ":", "rows-wrong"));
         }
     }
 
