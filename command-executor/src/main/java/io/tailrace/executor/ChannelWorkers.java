@@ -3,6 +3,7 @@ package io.tailrace.executor;
 import com.zaxxer.hikari.HikariDataSource;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.tailrace.broker.client.BackgroundTasks;
+import io.tailrace.broker.client.FailureKinds;
 import io.tailrace.broker.client.KafkaClients;
 import io.tailrace.broker.client.KafkaErrors;
 import io.tailrace.broker.history.Activity;
@@ -217,12 +218,16 @@ final class ChannelWorkers implements AutoCloseable {
             boolean isFirstAttempt = sourceHealth.state() == State.STARTING && name.equals(Topics.COMMANDS);
             if (isFirstAttempt && KafkaErrors.rejectsSettings(unreachable)) {
                 refuse("The executor cannot start. " + unreachable.getMessage());
-            } else if (!sourceHealth.isReady()) {
+            } else if (!sourceHealth.equals(Health.ready())) {
                 String reason = KafkaErrors.describeAtStart(unreachable, config.kafka());
                 if (isFirstAttempt) {
                     LOG.warn("The executor cannot start yet and keeps retrying. {}", reason);
                 }
                 sourceHealth = new Health(State.WAITING, reason);
+            }
+            if (!name.equals(Topics.COMMANDS) && !FailureKinds.needsOperator(unreachable)) {
+                // The start goes on waiting, because the subscription may not be enrolled yet.
+                return ExecutorConsumer.BACKOFF;
             }
         } catch (RuntimeException bug) {
             failUnexpectedly(bug);

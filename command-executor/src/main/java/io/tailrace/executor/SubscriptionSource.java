@@ -51,7 +51,7 @@ final class SubscriptionSource implements ChannelWorkers.RowSource {
     /** A static member can restart with other patterns, and cause no rebalance. */
     private static final Duration REVIEW_INTERVAL = Duration.ofSeconds(30);
 
-    /** For a wait that may end at any moment, as a catch-up does. */
+    /** A catch-up may end at any moment, so the pause between its reviews grows from this. */
     private static final Duration SHORT_PAUSE = Duration.ofMillis(250);
 
     private final TailraceConfig config;
@@ -82,6 +82,7 @@ final class SubscriptionSource implements ChannelWorkers.RowSource {
     private boolean isRecorded;
     private boolean awaitsApplication;
     private long reviewedAtRebalance;
+    private Duration catchUpPause = SHORT_PAUSE;
     private Deadline nextReview = Deadline.after(Duration.ZERO);
 
     /** @param mayConsume false while the application starts; the subscription is enrolled meanwhile */
@@ -161,7 +162,11 @@ final class SubscriptionSource implements ChannelWorkers.RowSource {
         if (wait.isPresent() || standsBy) {
             return Optional.of(ExecutorConsumer.BACKOFF);
         }
-        return Optional.of(current != null && current.isCatchingUp() ? SHORT_PAUSE : watch.untilNextLook());
+        if (current != null && current.isCatchingUp() && catchUpPause.compareTo(watch.untilNextLook()) < 0) {
+            catchUpPause = catchUpPause.plus(catchUpPause.dividedBy(10));
+            return Optional.of(catchUpPause);
+        }
+        return Optional.of(watch.untilNextLook());
     }
 
     /** Brings the enrollment up to date, and decides what to read. Returns what the subscription waits for. */
@@ -169,16 +174,16 @@ final class SubscriptionSource implements ChannelWorkers.RowSource {
         awaitsApplication = false;
         if (reading == null) {
             new OffsetCheckpoint(config, group).restore(admin);
-            Optional<String> obstacle = storedStart.reasonToWait();
-            if (obstacle.isPresent()) {
-                return waiting(obstacle.get());
+            Optional<String> reason = storedStart.reasonToWait();
+            if (reason.isPresent()) {
+                return waiting(reason.get());
             }
         }
         GroupMembers.Running running = members.read(admin);
         if (lock.read().isEmpty()) {
-            Optional<Health> obstacle = enroll(admin, beginning, running);
-            if (obstacle.isPresent()) {
-                return obstacle;
+            Optional<Health> wait = enroll(admin, beginning, running);
+            if (wait.isPresent()) {
+                return wait;
             }
         }
         Enrollment enrollment = patterns.declare(lock.read().orElseThrow(), running);
@@ -187,18 +192,15 @@ final class SubscriptionSource implements ChannelWorkers.RowSource {
         if (mayRead && !running.hasWider()) {
             enrollment = patterns.endOthers(admin, enrollment, running);
         }
-        Optional<Health> unconfirmed = enrollment.isConfirmed() ? Optional.empty() : routers.await(admin, enrollment);
-        if (!enrollment.isConfirmed() && unconfirmed.isEmpty()) {
-            Enrollment awaited = enrollment;
-            Instant since = Collections.min(List.of(clock.instant(), latestBeginning));
-            enrollment = lock.change(
-                    awaited,
-                    (current, now) ->
-                            current.equals(awaited) ? beginning.plan(current).confirmed(since) : current);
+        routers.barOlder();
+        Optional<Health> obstacle = enrollment.isConfirmed() ? Optional.empty() : routers.await(admin, enrollment);
+        if (!enrollment.isConfirmed() && obstacle.isEmpty()) {
+            enrollment = confirm(beginning, enrollment);
         }
-        if (!enrollment.isConfirmed()) {
-            unconfirmed = unconfirmed.or(() -> waiting("the routers have yet to confirm its patterns"));
-        }
+        // A change that another executor has made leaves this one ready.
+        Optional<Health> unconfirmed = enrollment.hasBegun(subscription.events())
+                ? Optional.empty()
+                : obstacle.or(() -> waiting("the routers have yet to confirm its patterns"));
         if (enrollment.catchUp().filter(catchUp -> catchUp.ranges().isEmpty()).isPresent()) {
             return unconfirmed;
         }
@@ -210,22 +212,44 @@ final class SubscriptionSource implements ChannelWorkers.RowSource {
         Reading next = catchUp(admin, beginning, enrollment);
         reading = next;
         boolean isSaved = unconfirmed.isEmpty() && storedStart.save(enrollment.spans());
-        if (isSaved && !standsBy && !next.isCatchingUp()) {
+        if (isSaved && enrollment.isConfirmed() && !standsBy && !next.isCatchingUp()) {
             nextReview = Deadline.after(REVIEW_INTERVAL);
         }
         return unconfirmed;
     }
 
+    /** Stores the confirmation, unless the enrollment has changed meanwhile. */
+    private Enrollment confirm(Beginning beginning, Enrollment awaited) throws SQLException {
+        Instant since = Collections.min(List.of(clock.instant(), latestBeginning));
+        Enrollment next = lock.change(
+                awaited,
+                (current, now) ->
+                        current.equals(awaited) ? beginning.plan(current).confirmed(since) : current);
+        boolean isLate = next.spans().values().stream()
+                .anyMatch(span -> !span.fromEarliest() && span.since().equals(Optional.of(latestBeginning)));
+        if (isLate && !next.spans().equals(awaited.spans())) {
+            LOG.warn(
+                    "The routers have learnt of a new pattern only now, and may have passed some of its events. To handle"
+                            + " those, run: tailrace reconcile --subscription {} --since {}",
+                    subscription.name(),
+                    latestBeginning.minus(ExecutorPart.KAFKA_CHECK_TIMEOUT));
+        }
+        return next;
+    }
+
     /** Stores the first enrollment, or returns why it cannot. */
     private Optional<Health> enroll(Admin admin, Beginning beginning, GroupMembers.Running running)
             throws SQLException {
-        if (running.hasOlder()) {
-            // Ready, so that the rolling update goes on.
-            return Optional.of(new Health(Health.State.READY, "it begins here once its older executors have stopped"));
-        }
-        Optional<Health> obstacle = routers.obstacleToEnrolling(admin);
+        // First, so that a refusal stops a rolling update while the older executors still run.
+        beginning.ensureStream();
+        Optional<Health> obstacle = running.hasOlder()
+                ? Optional.of(new Health(Health.State.READY, "it begins here once its older executors have stopped"))
+                : routers.obstacleToEnrolling(admin);
         if (obstacle.isPresent()) {
-            return obstacle;
+            return obstacle.get().isReady() && beginning.hasPatternWithoutPast()
+                    ? waiting(obstacle.get().detail() + ". Until then it would miss the events of its new patterns,"
+                            + " so finish the upgrade before you deploy those")
+                    : obstacle;
         }
         List<Start> stored = storedStart.readAll();
         if (lock.read().isPresent()) {

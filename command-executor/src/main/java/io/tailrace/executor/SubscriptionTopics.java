@@ -1,6 +1,7 @@
 package io.tailrace.executor;
 
 import io.tailrace.broker.client.AdminCalls;
+import io.tailrace.broker.offsets.GroupProgress;
 import io.tailrace.broker.topic.PartitionHistory;
 import io.tailrace.broker.topic.TopicCatalog;
 import io.tailrace.broker.topic.TopicProvisioner;
@@ -96,7 +97,7 @@ final class SubscriptionTopics implements AutoCloseable {
             return;
         }
         Set<TopicPartition> others =
-                new HashSet<>(AdminCalls.committedOffsets(admin, group).keySet());
+                new HashSet<>(GroupProgress.read(admin, group).partitions().keySet());
         others.removeIf(partition -> topics.contains(partition.topic()));
         try {
             if (!others.isEmpty()) {

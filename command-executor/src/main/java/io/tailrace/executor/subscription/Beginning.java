@@ -10,6 +10,7 @@ import io.tailrace.broker.topic.TopicProvisioner;
 import io.tailrace.contract.config.RetentionConfig;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.route.RoutePattern;
 import io.tailrace.executor.consumer.SubscriptionOffsets;
 import java.time.Clock;
 import java.time.Instant;
@@ -44,15 +45,33 @@ public record Beginning(SubscriptionOffsets offsets, SubscriptionConfig subscrip
                 && !new Enrollments(config()).isForgotten(subscription.name());
     }
 
+    /** Whether some of its events are lost if they pass the router before the subscription is enrolled. */
+    public boolean hasPatternWithoutPast() {
+        return hasReadDestinations()
+                ? !RoutePattern.covers(List.copyOf(unread().patterns().keySet()), subscription.events())
+                : subscription.from() == SubscriptionConfig.From.LATEST;
+    }
+
+    /**
+     * Creates or checks the stream, with as many partitions as the widest topic that the subscription has read.
+     *
+     * @throws io.tailrace.contract.StartRefused if an operator must provide the topic
+     */
+    public void ensureStream() {
+        TopicCatalog catalog = new TopicCatalog(config());
+        boolean exists = !provisioner().topicIds(List.of(stream())).isEmpty();
+        int partitions = exists ? 1 : Math.max(unread().widestTopic(), catalog.destinationPartitions());
+        provisioner().ensure(List.of(catalog.subscriptionStream(partitions)));
+    }
+
     /** Returns the enrollment of a subscription that {@link #hasReadDestinations}. */
     public Enrollment afterDestinations() {
-        UnreadDestinations unread = new UnreadDestinations(offsets, subscription);
-        return enrollment(CatchUp.Origin.DESTINATIONS, unread.patterns(), unread.widestTopic());
+        return enrollment(CatchUp.Origin.DESTINATIONS, unread().patterns());
     }
 
     /** Returns the enrollment of a subscription that only the database knows. */
     public Enrollment afterLoss(Map<String, Span> stored) {
-        return enrollment(CatchUp.Origin.RAW_AGAIN, stored, 0);
+        return enrollment(CatchUp.Origin.RAW_AGAIN, stored);
     }
 
     public Enrollment asNew() {
@@ -61,20 +80,11 @@ public record Beginning(SubscriptionOffsets offsets, SubscriptionConfig subscrip
         subscription
                 .events()
                 .forEach(pattern -> spans.put(pattern, new Span(Optional.empty(), fromEarliest, Optional.empty())));
-        return enrollment(fromEarliest ? CatchUp.Origin.RAW : CatchUp.Origin.NONE, spans, 0);
+        return enrollment(fromEarliest ? CatchUp.Origin.RAW : CatchUp.Origin.NONE, spans);
     }
 
-    /** @param partitions of a new stream, if that is more than a destination gets */
-    private Enrollment enrollment(CatchUp.Origin origin, Map<String, Span> spans, int partitions) {
-        TopicCatalog catalog = new TopicCatalog(config());
-        TopicProvisioner provisioner = new TopicProvisioner(
-                offsets.admin(),
-                config().kafka().bootstrapServers(),
-                config().topics().autoCreate());
-        boolean exists = !provisioner.topicIds(List.of(stream())).isEmpty();
-        provisioner.ensure(List.of(
-                catalog.subscriptionStream(exists ? 1 : Math.max(partitions, catalog.destinationPartitions()))));
-        String id = provisioner.awaitTopicIds(List.of(stream())).getOrDefault(stream(), "");
+    private Enrollment enrollment(CatchUp.Origin origin, Map<String, Span> spans) {
+        String id = provisioner().awaitTopicIds(List.of(stream())).getOrDefault(stream(), "");
         Map<TopicPartition, Long> ends = AdminCalls.listOffsets(
                 offsets.admin(),
                 AdminCalls.listPartitions(offsets.admin(), List.of(stream())),
@@ -117,8 +127,7 @@ public record Beginning(SubscriptionOffsets offsets, SubscriptionConfig subscrip
                         OffsetSpec.forTimestamp(Math.max(
                                 deduplicated, begun.map(Instant::toEpochMilli).orElse(0L))));
             case DESTINATIONS ->
-                new UnreadDestinations(offsets, subscription)
-                        .plan(catchUp.patterns(), begun, OffsetSpec.forTimestamp(Math.max(0, deduplicated)));
+                unread().plan(catchUp.patterns(), begun, OffsetSpec.forTimestamp(Math.max(0, deduplicated)));
         };
     }
 
@@ -134,9 +143,7 @@ public record Beginning(SubscriptionOffsets offsets, SubscriptionConfig subscrip
 
     /** Partitions that were added later are left out, because they wait for the others. */
     Map<TopicPartition, Long> streamStart(CatchUp catchUp) {
-        Map<String, String> ids = new TopicProvisioner(
-                        offsets.admin(), config().kafka().bootstrapServers(), false)
-                .topicIds(List.of(stream()));
+        Map<String, String> ids = provisioner().topicIds(List.of(stream()));
         if (!catchUp.streamId().equals(ids.get(stream()))) {
             return AdminCalls.listOffsets(
                     offsets.admin(),
@@ -146,6 +153,17 @@ public record Beginning(SubscriptionOffsets offsets, SubscriptionConfig subscrip
         Map<TopicPartition, Long> start = new HashMap<>();
         catchUp.streamStart().forEach(offset -> start.put(new TopicPartition(stream(), start.size()), offset));
         return start;
+    }
+
+    private UnreadDestinations unread() {
+        return new UnreadDestinations(offsets, subscription);
+    }
+
+    private TopicProvisioner provisioner() {
+        return new TopicProvisioner(
+                offsets.admin(),
+                config().kafka().bootstrapServers(),
+                config().topics().autoCreate());
     }
 
     private TailraceConfig config() {

@@ -70,9 +70,13 @@ public final class RouterConfirmation {
                 : Optional.of(new Health(Health.State.WAITING, "no router of this release is running; start one"));
     }
 
+    /** Call it whenever the enrollment is reviewed, because an older executor's checkpoint lacks the bar. */
+    public void barOlder() {
+        new OffsetCheckpoint(config, group).barOlderRouters();
+    }
+
     /** Returns why the stored enrollment does not count as confirmed yet; empty if it does. */
     public Optional<Health> await(Admin admin, Enrollment enrollment) {
-        new OffsetCheckpoint(config, group).barOlderRouters();
         Deadline deadline = Deadline.after(enrollment.equals(announced) ? Duration.ZERO : PATIENCE);
         do {
             List<String> members = RouterGroup.members(admin, config.namespace());

@@ -8,6 +8,8 @@ import static io.tailrace.contract.header.HeaderName.REASON;
 import static io.tailrace.contract.header.HeaderName.REPLAY_ID;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tailrace.broker.subscription.Enrollment;
+import io.tailrace.broker.subscription.Enrollments;
 import io.tailrace.contract.config.RedactConfig;
 import io.tailrace.contract.config.RoutesConfig;
 import io.tailrace.contract.config.RoutesConfig.Default;
@@ -17,7 +19,9 @@ import io.tailrace.contract.header.Received;
 import io.tailrace.contract.header.VerbatimHeaders;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.RecordKind;
+import io.tailrace.contract.route.OnDeadLetter;
 import io.tailrace.router.routing.DestinationStatus;
+import io.tailrace.router.routing.Subscribers;
 import io.tailrace.router.topology.RouterTestDriver.OutputRecord;
 import java.time.Duration;
 import java.util.List;
@@ -29,7 +33,7 @@ import org.junit.jupiter.api.Test;
 /** Tests that an event which was received from another service reaches only the private topic. */
 class ReceivedRoutingTest {
 
-    private static final String PRIVATE = "shop.inbound-events";
+    private static final String PRIVATE = "shop.subscription-stream";
     private static final String DLQ = "shop.events.dlq";
     private static final String SOLD = "sales.order-placed";
     private static final UUID A = new UUID(0, 1);
@@ -58,6 +62,26 @@ class ReceivedRoutingTest {
             assertThat(copy.text(DESTINATION)).isEqualTo(PRIVATE);
             assertThat(copy.headers().text("api-key")).isEmpty();
             assertThat(Received.of(copy.headers())).isPresent();
+        }
+    }
+
+    @Test
+    void aSubscriptionThatReadsTheDestinationsStillFindsTheRowInItsOwnTopic() {
+        try (RouterTestDriver driver = new RouterTestDriver(ROUTES, RedactConfig.NONE)) {
+            Enrollment billing = new Enrollment(
+                    "billing",
+                    OnDeadLetter.AUTO,
+                    Map.of(SOLD, Enrollment.Span.ADDED),
+                    List.of(),
+                    true,
+                    Optional.empty());
+            driver.enrollments =
+                    new Subscribers.Recorded(Map.of(new Enrollments.Key("billing", "shop"), billing), false);
+
+            send(driver, row(A, SOLD, A, ""));
+
+            assertThat(driver.readIds("shop.inbound-events")).containsExactly(A.toString());
+            assertThat(driver.readIds(PRIVATE)).containsExactly(A.toString());
         }
     }
 

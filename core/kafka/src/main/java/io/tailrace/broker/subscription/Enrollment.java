@@ -80,6 +80,14 @@ public record Enrollment(
         return last;
     }
 
+    /** Whether the routers have confirmed each of these patterns, and the subscription knows what to read. */
+    public boolean hasBegun(List<String> patterns) {
+        return catchUp.map(each -> each.ranges().isPresent()).orElse(true)
+                && patterns.stream()
+                        .allMatch(pattern ->
+                                spans.getOrDefault(pattern, Span.ADDED).since().isPresent());
+    }
+
     /** Adds the patterns of an executor, which thereby counts as the one that started last. */
     public Enrollment declaring(List<String> patterns, OnDeadLetter policy) {
         Map<String, Span> next = new TreeMap<>(spans);

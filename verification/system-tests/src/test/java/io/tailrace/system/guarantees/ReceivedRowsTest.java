@@ -97,7 +97,7 @@ class ReceivedRowsTest {
             assertThat(RouterGroup.obstacleToReceiving(admin, pipeline.config().namespace()))
                     .isEmpty();
             assertThat(AdminCalls.await(admin.listTopics().names()))
-                    .contains(stack.namespace() + ".inbound-events")
+                    .contains(stack.namespace() + ".subscription-stream")
                     .doesNotContain(stack.namespace() + ".events.sales");
 
             UUID local = insert(stack, false);

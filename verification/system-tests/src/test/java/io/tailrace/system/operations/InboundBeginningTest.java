@@ -158,13 +158,13 @@ class InboundBeginningTest {
         String topic = stack.createTopic("sender", 1, KEPT);
         try (VerifiedPipeline pipeline = new VerifiedPipeline(
                 stack, settings -> settings.with("inbound.shop.topics", topic).with("inbound.shop.event-name", SOLD))) {
-            stack.createTopic("inbound-events", 1);
+            stack.createTopic("subscription-stream", 1);
             // A seek before the first start leaves no history.
             pipeline.parts.start(PipelineStage.ROUTER, PipelineStage.ENGINE).run(SEEK + "earliest");
             pipeline.startExecutor();
             send(pipeline, topic, 0, OLD, 1);
             send(pipeline, topic, 0, Duration.ZERO, 2);
-            pipeline.awaitRecords(pipeline.parts.topics().inboundEvents(), 2);
+            pipeline.awaitRecords(pipeline.parts.topics().subscriptionStream(), 2);
             pipeline.stopExecutor();
             // This record is older than the subscription too, but is received after its start.
             send(pipeline, topic, 0, OLD, 3);
@@ -294,7 +294,7 @@ class InboundBeginningTest {
         pipeline.parts.createTopics(
                 pipeline.admin,
                 stack.bootstrapServers(),
-                pipeline.parts.topics().inboundEvents());
+                pipeline.parts.topics().subscriptionStream());
         return pipeline;
     }
 

@@ -83,7 +83,11 @@ class ReadingRulesTest {
 
     @Test
     void onlyLaneViewReadsWaitingRowsFromTheChangelog() {
-        noClassesBut("operations.lanes.LaneView", "operations.verify.TopicEvidence")
+        noClassesBut(
+                        "operations.lanes.LaneView",
+                        "operations.verify.TopicEvidence",
+                        // For executors, which do not know the operations. It needs only the rows' places.
+                        "broker.subscription.WithheldEvents")
                 .and()
                 .resideOutsideOfPackages(ROOT + "router..", ROOT + "broker.store..")
                 .should()
