@@ -251,8 +251,7 @@ class ClusterMoveTest {
             pipeline.stop(PipelineStage.EXECUTOR);
             Enrollments enrollments = new Enrollments(old);
 
-            CatchUp catchUp =
-                    new CatchUp(CatchUp.Origin.RAW, List.of("sales.*"), "id", List.of(0L), Optional.empty());
+            CatchUp catchUp = new CatchUp(CatchUp.Origin.RAW, List.of("sales.*"), "id", List.of(0L), Optional.empty());
             enrollments.write(BILLING, enrollments.read(BILLING).orElseThrow().with(Optional.of(catchUp)));
             assertThat(pipeline.run(dryRun, 3)).contains("Subscription billing is catching up");
 

@@ -158,7 +158,10 @@ class InboundBeginningTest {
         String topic = stack.createTopic("sender", 1, KEPT);
         try (VerifiedPipeline pipeline = new VerifiedPipeline(
                 stack, settings -> settings.with("inbound.shop.topics", topic).with("inbound.shop.event-name", SOLD))) {
-            stack.createTopic("subscription-stream", 1);
+            pipeline.parts.createTopics(
+                    pipeline.admin,
+                    stack.bootstrapServers(),
+                    pipeline.parts.topics().subscriptionStream());
             // A seek before the first start leaves no history.
             pipeline.parts.start(PipelineStage.ROUTER, PipelineStage.ENGINE).run(SEEK + "earliest");
             pipeline.startExecutor();

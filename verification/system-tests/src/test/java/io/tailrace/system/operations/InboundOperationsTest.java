@@ -58,7 +58,7 @@ class InboundOperationsTest {
             pipeline.parts.createTopics(
                     pipeline.admin,
                     stack.bootstrapServers(),
-                    pipeline.parts.topics().inboundEvents());
+                    pipeline.parts.topics().subscriptionStream());
             assertThat(pipeline.parts.run("status")).contains("sender: waiting.", "The topic does not exist.");
             assertThat(pipeline.parts.runFailing("subscriptions seek shop --to latest"))
                     .contains("does not exist");
@@ -122,7 +122,7 @@ class InboundOperationsTest {
             pipeline.parts.createTopics(
                     pipeline.admin,
                     stack.bootstrapServers(),
-                    pipeline.parts.topics().inboundEvents());
+                    pipeline.parts.topics().subscriptionStream());
             send(pipeline, 1, "", Duration.ofMinutes(10));
             send(pipeline, 2, "", Duration.ZERO);
             pipeline.parts.run("subscriptions seek shop --to earliest");
