@@ -222,7 +222,9 @@ public final class ExecutorPart implements Part {
                 peers,
                 pool.openChannel(Topics.COMMANDS),
                 clock);
-        handled.forEach(each -> openSubscription(each, webhooks.get(each.name()), pool));
+        List<String> names = handled.stream().map(SubscriptionConfig::name).toList();
+        handled.forEach(
+                each -> openSubscription(each, new FormerNames(config, each, names), webhooks.get(each.name()), pool));
         workers.startSource();
     }
 
@@ -246,12 +248,16 @@ public final class ExecutorPart implements Part {
     }
 
     private void openSubscription(
-            SubscriptionConfig subscription, @Nullable ExternalHandler webhook, ExecutorPool pool) {
+            SubscriptionConfig subscription,
+            FormerNames formerNames,
+            @Nullable ExternalHandler webhook,
+            ExecutorPool pool) {
         ChannelWorkers channel = new ChannelWorkers(
                 SubscriptionSource.configOf(config, subscription), subscription.name(), registry, history.activity());
         subscriptions.add(channel);
         channel.open(
-                new SubscriptionSource(config, subscription, channel, () -> workers.startedConsumer() != null, clock),
+                new SubscriptionSource(
+                        config, subscription, formerNames, channel, () -> workers.startedConsumer() != null, clock),
                 new ChannelHandlers(subscription.name(), handlers, webhook),
                 null,
                 pool.openChannel(subscription.name()),

@@ -89,6 +89,7 @@ final class SubscriptionSource implements ChannelWorkers.RowSource {
     SubscriptionSource(
             TailraceConfig config,
             SubscriptionConfig subscription,
+            FormerNames formerNames,
             ChannelWorkers workers,
             BooleanSupplier mayConsume,
             Clock clock) {
@@ -102,7 +103,7 @@ final class SubscriptionSource implements ChannelWorkers.RowSource {
         this.redeliveryTopic = config.topicNames().redelivery(subscription.name());
         this.watch = workers.closeOnStop(new SubscriptionTopics(config, subscription.name()));
         this.storedStart = new StoredStart(config, subscription, workers::pool, clock);
-        this.formerNames = new FormerNames(config, subscription);
+        this.formerNames = formerNames;
         this.lock = new EnrollmentLock(config, subscription.name(), workers::pool);
         this.members = new GroupMembers(config, group, subscription.events());
         this.patterns = new DeclaredPatterns(subscription, lock, members, clock);
@@ -130,9 +131,9 @@ final class SubscriptionSource implements ChannelWorkers.RowSource {
         if (awaitsApplication && !mayConsume.getAsBoolean()) {
             return Optional.of(ExecutorPart.APPLICATION_POLL_INTERVAL);
         }
-        Optional<String> rename = formerNames.reasonToWait();
+        Optional<Health> rename = reading == null ? formerNames.awaitRename() : Optional.empty();
         if (rename.isPresent()) {
-            workers.markWaiting(rename.get());
+            workers.mark(rename.get());
             return Optional.of(ExecutorConsumer.BACKOFF);
         }
         Beginning beginning = new Beginning(offsets(admin), subscription, clock);
@@ -185,6 +186,10 @@ final class SubscriptionSource implements ChannelWorkers.RowSource {
             if (wait.isPresent()) {
                 return wait;
             }
+        }
+        Optional<Health> rename = reading == null ? formerNames.awaitRenameAgain() : Optional.empty();
+        if (rename.isPresent()) {
+            return rename;
         }
         Enrollment enrollment = patterns.declare(lock.read().orElseThrow(), running);
         // A process that fails while it starts should end no pattern.
@@ -265,8 +270,15 @@ final class SubscriptionSource implements ChannelWorkers.RowSource {
             }
             first = beginning.afterLoss(restored.get());
         } else {
-            formerNames.warnOnce(admin, stored);
+            Optional<Health> formerName = formerNames.obstacleToBeginning(admin, stored);
+            if (formerName.isPresent()) {
+                return formerName;
+            }
             first = beginning.asNew();
+        }
+        Optional<Health> rename = formerNames.awaitRenameAgain();
+        if (rename.isPresent()) {
+            return rename;
         }
         lock.change(first, (current, now) -> current.declaring(subscription.events(), subscription.onDeadLetter()));
         return Optional.empty();

@@ -19,13 +19,16 @@ import java.lang.annotation.Target;
 @Retention(RetentionPolicy.RUNTIME)
 @Target(ElementType.METHOD)
 public @interface OnEvent {
-    /** The subscription's name. Another name is a new subscription, which handles past events again. */
+    /** The subscription's name. To change it, run {@code tailrace subscriptions rename}. */
     String subscription();
 
     /** The event names or patterns. Defaults to the name of the payload's {@code @TailraceEvent}. */
     String[] events() default {};
 
-    /** Where the whole subscription starts if it has never run: {@code earliest}, the default, or {@code latest}. */
+    /**
+     * Where the whole subscription starts if it has never run: {@code earliest}, the default, or {@code latest}. Without
+     * a value, a new subscription waits if it may be another subscription under a new name.
+     */
     String from() default "";
 
     /** The number of workers of the whole subscription. */

@@ -27,6 +27,7 @@ import io.tailrace.operations.replay.Replay;
 import io.tailrace.operations.subscription.SubscriptionCleaner;
 import io.tailrace.postgres.Commits;
 import io.tailrace.postgres.SubscriptionStartTable;
+import java.sql.SQLException;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
@@ -44,9 +45,9 @@ import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
  * <caption>The steps, each of which a second run repeats without harm</caption>
  * <tr><td>1</td><td>notes the new name, which stops the old one, holds the new one back, and tells a second run from a taken name</td></tr>
  * <tr><td>2</td><td>hands over the rows, in one transaction for each source; from here the new name repeats no event</td></tr>
- * <tr><td>3</td><td>hands over the offsets, because a destination can outlast the inbox</td></tr>
+ * <tr><td>3</td><td>hands over the enrollment and the offsets; the new name keeps the address, which the unread records have</td></tr>
  * <tr><td>4</td><td>sends the pending and dead rows again, because the router keeps them under the old name</td></tr>
- * <tr><td>5</td><td>forgets the old name, and notes the end</td></tr>
+ * <tr><td>5</td><td>forgets the old name, whose enrollment has kept the routers addressing until here, and notes the end</td></tr>
  * </table>
  */
 public final class SubscriptionRenamer {
@@ -172,26 +173,35 @@ public final class SubscriptionRenamer {
 
     /** Merging two subscriptions would mark events as handled that one of them still owes. */
     private void requireOnlyTheOldName(Admin admin) {
-        if (!isKnown(from, admin)) {
+        if (!isKnown(from, admin, SubscriptionRows::exist)) {
             throw new StartRefused(
                     "no subscription %s has ever run: check the name with tailrace status".formatted(from));
         }
-        if (isKnown(to, admin)) {
+        if (isKnown(to, admin, SubscriptionRows::existBeyondFastPath)) {
             throw new StartRefused(
                     "the name %s is or was in use, so it cannot take over from %s: choose another name. %s"
                             .formatted(to, from, Renames.adviceAfterEarlyStart(from)));
         }
     }
 
-    private boolean isKnown(String name, Admin admin) {
+    private interface RowCheck {
+        boolean test(SubscriptionRows rows) throws SQLException;
+    }
+
+    private boolean isKnown(String name, Admin admin, RowCheck check) {
         return config.eachSource().stream()
-                .anyMatch(one -> new SubscriptionRecords(one, name).hasBegun(admin)
+                .anyMatch(one -> isInKafka(one, name, admin)
                         || new OperatorDatabase(one.source())
                                 .call(
                                         "looking for subscription " + name,
-                                        connection -> new SubscriptionRows(
-                                                        connection, one.source().tables(), name)
-                                                .exist()));
+                                        connection -> check.test(new SubscriptionRows(
+                                                connection, one.source().tables(), name))));
+    }
+
+    /** A subscription is enrolled before it begins to read, unless its executors read the destinations. */
+    private static boolean isInKafka(TailraceConfig one, String name, Admin admin) {
+        return new SubscriptionRecords(one, name).hasBegun(admin)
+                || new Enrollments(one).read(name).isPresent();
     }
 
     /** Only inbox rows are handed over, and the offsets are past the events that wait in the router. */
@@ -271,7 +281,13 @@ public final class SubscriptionRenamer {
             Commits.commit(connection);
             return true;
         });
-        new SubscriptionRecords(one, from).handOverTo(new SubscriptionRecords(one, to), admin);
+        SubscriptionRecords successor = new SubscriptionRecords(one, to);
+        // Once the new name counts as begun, its enrollment and its offsets may have moved on.
+        if (isInKafka(one, from, admin) && !successor.hasBegun(admin)) {
+            Enrollments enrollments = new Enrollments(one);
+            enrollments.read(from).ifPresent(enrollment -> enrollments.write(to, enrollment));
+            new SubscriptionRecords(one, from).handOverTo(successor, admin);
+        }
         new Reconciliation(one, clock).run(named(to), Optional.empty(), false);
     }
 
@@ -287,10 +303,6 @@ public final class SubscriptionRenamer {
         SubscriptionConfig old = all.get(from);
         if (old != null && !all.containsKey(to)) {
             recorded.write(new SubscriptionConfig(to, old.events(), old.from(), old.workers(), old.retry()));
-        }
-        for (TailraceConfig source : config.eachSource()) {
-            Enrollments enrollments = new Enrollments(source);
-            enrollments.read(from).ifPresent(enrollment -> enrollments.write(to, enrollment));
         }
     }
 }

@@ -75,6 +75,14 @@ final class SubscriptionRows {
                 || Sql.isTrue(connection, "SELECT EXISTS (SELECT FROM " + inbox + " WHERE subscription = ?)", name);
     }
 
+    /** Like {@link #exist}, but ignores the events that a fast path has completed while its subscription waits to begin. */
+    boolean existBeyondFastPath() throws SQLException {
+        String sql = """
+                SELECT EXISTS (SELECT FROM %s WHERE subscription = ?
+                    AND (source IS NULL OR ordering_key IS NOT NULL OR status <> 'COMPLETED'))""";
+        return hasStart() || Sql.isTrue(connection, sql.formatted(inbox), name);
+    }
+
     /** Returns those of the events that have no inbox row. */
     List<UUID> lacking(List<UUID> events) throws SQLException {
         return Sql.list(

@@ -285,13 +285,12 @@ final class RowConcerns {
                 .forEach((channel, pauses) -> pauses.stream()
                         // The note of a missing handler can outlast its rows.
                         .filter(pause -> pause.kind() != PauseKind.MISSING || pause.rows() > 0)
-                        .forEach(pause ->
-                                all.add(pause(pause, (channel.equals(Topics.COMMANDS) ? "" : " in " + channel) + suffix)
-                                        .affecting(pause.rows()))));
+                        .forEach(pause -> all.add(pause(pause, channel, suffix).affecting(pause.rows()))));
         return all;
     }
 
-    private static Concern pause(PauseAdmin.Pause pause, String place) {
+    private static Concern pause(PauseAdmin.Pause pause, String channel, String suffix) {
+        String place = (channel.equals(Topics.COMMANDS) ? "" : " in " + channel) + suffix;
         String rows = (pause.rows() > MAX_PAUSED_ROWS ? "over " : "")
                 + Plural.of(Math.min(pause.rows(), MAX_PAUSED_ROWS), "row");
         String waiting = pause.rows() == 0 ? "" : ", with " + rows + " waiting";
@@ -313,7 +312,10 @@ final class RowConcerns {
                 Concern.of(
                         Kind.HANDLER_MISSING,
                         title.apply(" has no handler"),
-                        "Deploy its handler or switch it on. If the name is wrong, see docs/use/handlers.md#missing-handlers.");
+                        ("Deploy its handler or switch it on. If the name is wrong, see docs/use/handlers.md#missing-handlers."
+                                        + " To give up its rows, run tailrace commands cancel --channel %s --name %s%s.")
+                                .formatted(
+                                        channel, SafeText.of(pause.name()), suffix.replaceFirst(" of ", " --source ")));
         };
     }
 

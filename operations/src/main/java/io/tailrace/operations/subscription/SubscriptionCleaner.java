@@ -84,8 +84,8 @@ public final class SubscriptionCleaner {
     }
 
     /**
-     * Cancels its open inbox rows, deletes its pauses, limits and dead letters, and asks the routers to delete its waiting
-     * rows.
+     * Ends its enrollment, cancels its open inbox rows, deletes its pauses, limits and dead letters, and asks the routers to
+     * delete its waiting rows.
      *
      * @throws StartRefused when an executor still runs it
      * @throws OperationFailedException when a step fails
@@ -116,15 +116,16 @@ public final class SubscriptionCleaner {
         try (SyncProducer producer = new SyncProducer(config)) {
             producer.write(List.of(auditRecord(request)));
         }
+        // Before the start is deleted, by which status would remind the operator of an interrupted run.
+        Enrollments enrollments = new Enrollments(config);
+        enrollments.forget(name);
+        enrollments.notifyRouters();
         config.sources().forEach(this::clearTables);
         ForgetRequests.sendForSubscription(config, name);
         if (found.deadLetters() > 0) {
             clearLetters(request);
         }
         new RecordedSubscriptions(config).forget(name);
-        Enrollments enrollments = new Enrollments(config);
-        enrollments.forget(name);
-        enrollments.notifyRouters();
         return found;
     }
 

@@ -6,6 +6,7 @@ import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.ControlAction;
 import io.tailrace.operations.NamedSql;
 import io.tailrace.operations.OperatorDatabase;
+import io.tailrace.operations.WorkTable;
 import io.tailrace.postgres.Commits;
 import io.tailrace.postgres.Sql;
 import java.sql.Connection;
@@ -61,6 +62,11 @@ public final class RowActions {
                 SELECT min(subscription) FROM ${inbox}
                 UNION ALL SELECT (SELECT min(subscription) FROM ${inbox} WHERE subscription > s.name) FROM s WHERE s.name IS NOT NULL)
             SELECT name, status = 'PENDING' FROM s, LATERAL (SELECT status FROM ${inbox} WHERE subscription = s.name AND event_id = ? LIMIT 1) d""";
+
+    /** If only one version of an event lacks a handler, its hold has that version, although its name may not. */
+    private static final String PENDING_OF_NAME = """
+            SELECT r.${id} FROM ${table} r WHERE ${channel r} = ? AND (r.${name} LIKE ? OR r.hold = ?) AND r.status = 'PENDING'
+            ORDER BY r.place DESC, r.created_at DESC""";
 
     private static final String OF_EVENT = " WHERE d.subscription = ? AND d.event_id = ?";
 
@@ -126,6 +132,22 @@ public final class RowActions {
         return pending.isEmpty()
                 ? List.of(all.isEmpty() ? Topics.COMMANDS : all.get(0).subscription())
                 : pending;
+    }
+
+    /**
+     * Returns the pending rows of a name, the last in its key first. Cancelling them in this order frees a key only when
+     * none of them is left behind it. Reads all rows of the channel.
+     *
+     * @param name an exact name, or a prefix followed by {@code .*}
+     */
+    public List<UUID> pendingOf(String channel, String name) throws SQLException {
+        return Sql.list(
+                connection,
+                WorkTable.of(channel).sql(tables).fill(PENDING_OF_NAME),
+                row -> row.getObject(1, UUID.class),
+                channel,
+                CommandAdmin.likePattern(name),
+                name);
     }
 
     /** Makes a pending row due now. It still waits for earlier rows of its key, for a pause and for a limit. */

@@ -91,6 +91,7 @@ class SubscriptionCleanerTest {
                     .containsExactly("mail");
         }
         assertThat(stack.reader().read(config.topicNames().retry("events")))
+                .filteredOn(record -> !TopicReader.headers(record).containsValue("waiting"))
                 .allSatisfy(request -> assertThat(TopicReader.headers(request))
                         .isEqualTo(Map.of(
                                 "tailrace-kind",

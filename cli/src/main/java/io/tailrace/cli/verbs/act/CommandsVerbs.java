@@ -57,14 +57,13 @@ public final class CommandsVerbs extends Verb.Group {
     /** Base class of verbs that change the row of each id, and print its outcome. */
     abstract static class RowChangeVerb extends Verb.OnOneSource {
 
-        @Parameters(paramLabel = "<id>", arity = "1..*", description = "The row ids.")
-        private List<UUID> ids;
-
         @Option(names = "--dry-run", description = "Change nothing. Print would-be-ok, or why the change would fail.")
         boolean dryRun;
 
         @Mixin
         final OperatorOptions.WithReason operator = new OperatorOptions.WithReason();
+
+        abstract List<UUID> ids(RowActions actions) throws SQLException;
 
         String channelOf(RowActions actions, UUID id) throws SQLException {
             return Topics.COMMANDS;
@@ -74,7 +73,7 @@ public final class CommandsVerbs extends Verb.Group {
 
         /** Prints one row for each call of {@link #apply}, in that order. */
         void print(List<OutputRow> rows) {
-            output.printList(rows, "");
+            output.printList(rows, "no pending row has that name");
         }
 
         @Override
@@ -89,6 +88,7 @@ public final class CommandsVerbs extends Verb.Group {
 
         private int changeAll(TailraceConfig loadedConfig, RowActions actions, List<OutputRow> rows)
                 throws SQLException {
+            List<UUID> ids = ids(actions);
             // An ambiguous id is refused before any row has changed.
             List<String> channels = new ArrayList<>();
             for (UUID id : ids) {
@@ -124,13 +124,18 @@ public final class CommandsVerbs extends Verb.Group {
                 description = "commands, or a subscription. Needed only if an event waits in several subscriptions.")
         private @Nullable String channel;
 
-        @Override
-        String channelOf(RowActions actions, UUID id) throws SQLException {
+        Optional<String> chosenChannel() {
             if (channel != null && !channel.equals(Topics.COMMANDS) && !Topics.isSubscriptionName(channel)) {
                 throw new UsageError("--channel takes commands or the name of a subscription, not '%s'"
                         .formatted(SafeText.of(channel)));
             }
-            List<String> channels = channel == null ? actions.channelsOf(id) : List.of(channel);
+            return Optional.ofNullable(channel);
+        }
+
+        @Override
+        String channelOf(RowActions actions, UUID id) throws SQLException {
+            Optional<String> chosen = chosenChannel();
+            List<String> channels = chosen.isPresent() ? List.of(chosen.get()) : actions.channelsOf(id);
             if (channels.size() > 1) {
                 throw new UsageError("%s waits in %s, so nothing was changed; choose one with --channel"
                         .formatted(id, SafeText.of(String.join(" and ", channels))));
@@ -148,12 +153,38 @@ public final class CommandsVerbs extends Verb.Group {
             },
             footer = {
                 "  tailrace commands cancel 0190b7a0-0000-7000-8000-000000000001",
-                "  tailrace commands cancel 0190b7a0-0000-7000-8000-000000000002 --channel billing"
+                "  tailrace commands cancel 0190b7a0-0000-7000-8000-000000000002 --channel billing",
+                "  tailrace commands cancel --channel billing --name sales.order-shipped --dry-run"
             })
     static final class CancelVerb extends AnyChannelVerb {
 
+        @Parameters(paramLabel = "<id>", arity = "0..*", description = "The row ids.")
+        private List<UUID> ids = new ArrayList<>();
+
+        @Option(
+                names = "--name",
+                paramLabel = "<name>",
+                description =
+                        "Instead of ids: all pending rows of --channel with this name, or with a pattern such as billing.*")
+        private @Nullable String name;
+
         private final List<Cancellation> results = new ArrayList<>();
         private final List<String> explanations = new ArrayList<>();
+
+        @Override
+        public Integer call() {
+            if (name == null
+                    ? ids.isEmpty()
+                    : (!ids.isEmpty() || chosenChannel().isEmpty())) {
+                throw new UsageError("specify either row ids, or --name together with --channel");
+            }
+            return super.call();
+        }
+
+        @Override
+        List<UUID> ids(RowActions actions) throws SQLException {
+            return name == null ? ids : actions.pendingOf(chosenChannel().orElseThrow(), name);
+        }
 
         @Override
         ActionResult apply(RowActions actions, String channel, UUID id) throws SQLException {
@@ -183,6 +214,14 @@ public final class CommandsVerbs extends Verb.Group {
             footer = {"  tailrace commands run-now 0190b7a0-0000-7000-8000-000000000001"})
     static final class RunNowVerb extends AnyChannelVerb {
 
+        @Parameters(paramLabel = "<id>", arity = "1..*", description = "The row ids.")
+        private List<UUID> ids;
+
+        @Override
+        List<UUID> ids(RowActions actions) {
+            return ids;
+        }
+
         @Override
         ActionResult apply(RowActions actions, String channel, UUID id) throws SQLException {
             return actions.runNow(channel, id);
@@ -197,6 +236,9 @@ public final class CommandsVerbs extends Verb.Group {
             })
     static final class RescheduleVerb extends RowChangeVerb {
 
+        @Parameters(paramLabel = "<id>", arity = "1..*", description = "The row ids.")
+        private List<UUID> ids;
+
         @Option(
                 names = "--at",
                 required = true,
@@ -204,6 +246,11 @@ public final class CommandsVerbs extends Verb.Group {
                 description =
                         "The due time with its offset, such as 2030-01-01T09:00:00+01:00 or 2030-01-01T08:00:00Z.")
         private OffsetDateTime at;
+
+        @Override
+        List<UUID> ids(RowActions actions) {
+            return ids;
+        }
 
         @Override
         ActionResult apply(RowActions actions, String channel, UUID id) throws SQLException {
@@ -216,6 +263,14 @@ public final class CommandsVerbs extends Verb.Group {
             description = "Make dead commands pending again and reset their attempts, as `dlq replay` does.",
             footer = {"  tailrace commands requeue 0190b7a0-0000-7000-8000-000000000001"})
     static final class RequeueVerb extends RowChangeVerb {
+
+        @Parameters(paramLabel = "<id>", arity = "1..*", description = "The row ids.")
+        private List<UUID> ids;
+
+        @Override
+        List<UUID> ids(RowActions actions) {
+            return ids;
+        }
 
         @Override
         ActionResult apply(RowActions actions, String channel, UUID id) throws SQLException {

@@ -490,7 +490,8 @@ public final class ConfigKeys {
                     From.EARLIEST,
                     "Where a new subscription starts to read, like Kafka's `auto.offset.reset`. With"
                             + " `earliest`, the subscription handles every event that the raw topic retains. With"
-                            + " `latest`, it handles only the events that arrive after its first start.")
+                            + " `latest`, it handles only the events that arrive after its first start. Without a"
+                            + " stated value, a new subscription waits if it may be another one under a new name.")
             .unless(DECLARED_BY_HANDLER));
     static final ConfigKey<Integer> SUBSCRIPTION_WORKERS = add(ConfigKey.of(
                     "subscriptions.*.workers",

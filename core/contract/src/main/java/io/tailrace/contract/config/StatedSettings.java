@@ -102,6 +102,20 @@ public final class StatedSettings {
         return asRead.incomplete().containsKey(List.of("subscriptions", subscription));
     }
 
+    /** Whether neither the configuration nor a handler says where this subscription starts. */
+    public boolean omitsFromOf(String subscription) {
+        return settings.find("subscriptions." + subscription + ".from")
+                .filter(setting -> setting.origin().kind() == Origin.Kind.DEFAULT)
+                .isPresent();
+    }
+
+    /** Whether the configuration itself has an entry for one of its subscriptions, and not only handlers do. */
+    public boolean lists(String subscription) {
+        Optional<List<String>> entry = Optional.of(List.of("subscriptions", subscription));
+        return !isDeclared(subscription)
+                || values.keySet().stream().map(StatedSettings::entryOf).anyMatch(entry::equals);
+    }
+
     /** Whether handlers have declared this subscription, so that other processes cannot be expected to configure it. */
     public boolean isDeclared(String subscription) {
         return declaredKeys.contains(List.of("subscriptions", subscription, "events"));

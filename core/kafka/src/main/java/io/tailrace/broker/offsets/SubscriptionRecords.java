@@ -1,7 +1,6 @@
 package io.tailrace.broker.offsets;
 
 import io.tailrace.broker.topic.OperationsTopic;
-import io.tailrace.broker.topic.PatternHistory;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.OperationsKey;
 import java.util.HashMap;
@@ -26,16 +25,13 @@ public record SubscriptionRecords(TailraceConfig config, String name) {
     }
 
     /**
-     * Lets another subscription continue at this one's offsets, unless it has begun. The offsets become the successor's
+     * Lets a subscription that has not begun continue at this one's offsets. The offsets become the successor's
      * checkpoint, which does not expire and needs no right on its group. Repeatable.
      */
     public void handOverTo(SubscriptionRecords successor, Admin admin) {
-        if (!hasBegun(admin) || successor.hasBegun(admin)) {
-            return;
-        }
         new OffsetCheckpoint(config, group()).copyTo(successor.group(), admin, redelivery());
-        new PatternHistory(config, successor.name).write(new PatternHistory(config, name).read());
         OperationsTopic operations = new OperationsTopic(config);
+        operations.write(successor.patternStarts(), operations.read(patternStarts()));
         for (OperationsKey kind : List.of(OperationsKey.PATTERNS, OperationsKey.PARTITIONS, OperationsKey.BEGUN)) {
             Map<String, String> entries = new HashMap<>(operations.read(kind.prefix(group())));
             entries.remove(redelivery());
@@ -45,6 +41,11 @@ public record SubscriptionRecords(TailraceConfig config, String name) {
         operations.write(
                 OperationsKey.BEGUN.prefix(successor.group()),
                 Map.of(successor.redelivery(), GroupOffsetInitializer.INITIALIZING));
+    }
+
+    /** Only a subscription that has run without an enrollment has these entries. */
+    private String patternStarts() {
+        return OperationsKey.PATTERN_CHANGE.prefix(name + "/" + config.source().name());
     }
 
     private String redelivery() {

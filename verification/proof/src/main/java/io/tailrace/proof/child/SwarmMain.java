@@ -143,8 +143,8 @@ public final class SwarmMain {
 
     /** The configuration of an application that has only the subscription {@link #LATE}. */
     public static TailraceConfig lateConfig(ChildSettings common) {
-        return ChildSettings.read(
-                common.file().set("subscriptions." + LATE, Map.of("events", List.of("swarm.*"), "workers", 2)));
+        return ChildSettings.read(common.file()
+                .set("subscriptions." + LATE, Map.of("events", List.of("swarm.*"), "from", "earliest", "workers", 2)));
     }
 
     private static ConfigTree file(ChildSettings common, int renames) {

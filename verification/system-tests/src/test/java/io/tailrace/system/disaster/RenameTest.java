@@ -7,6 +7,8 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
+import io.tailrace.broker.subscription.Enrollment;
+import io.tailrace.broker.subscription.Enrollments;
 import io.tailrace.contract.Health;
 import io.tailrace.executor.CommandExecutor;
 import io.tailrace.executor.handler.EventContext;
@@ -24,6 +26,7 @@ import io.tailrace.testkit.Stack;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -150,7 +153,11 @@ class RenameTest {
                 DELETE FROM tailrace.delivery WHERE subscription = 'billing';
                 UPDATE tailrace.delivery SET subscription = 'billing';
                 UPDATE tailrace.subscription_start SET subscription = 'billing'""");
+        Enrollments enrollments = new Enrollments(pipeline.config());
+        Enrollment current = enrollments.read("invoicing").orElseThrow();
+        assertThat(current.address()).isEqualTo("billing");
         pipeline.run(rename);
+        assertThat(enrollments.read()).isEqualTo(Map.of("invoicing", current));
         assertThat(app.queryLong("SELECT count(*) FROM tailrace.delivery WHERE subscription = 'invoicing'"))
                 .isEqualTo(10);
 
@@ -251,22 +258,11 @@ class RenameTest {
         stack.execute("UPDATE tailrace.delivery SET raw_offset = raw_offset + 1");
         assertThat(pipeline.run(RENAME, REFUSED)).contains("no longer have 1 of");
 
-        ListAppender<ILoggingEvent> log = new ListAppender<>();
-        log.list = new CopyOnWriteArrayList<>();
-        log.start();
-        Logger executor = (Logger) LoggerFactory.getLogger(CommandExecutor.class.getPackageName());
-        executor.addAppender(log);
-        try {
-            startExecutor("invoicing");
-        } finally {
-            executor.detachAppender(log);
-        }
-        assertThat(log.list)
-                .extracting(ILoggingEvent::getFormattedMessage)
-                .filteredOn(line -> line.contains("is new and begins beside"))
-                .singleElement()
-                .asString()
-                .contains("handles all retained events again", RENAME);
+        startExecutor("invoicing");
+        assertThat(pipeline.health(PipelineStage.EXECUTOR).detail()).contains("may be subscription billing", RENAME);
+        pipeline.stop(PipelineStage.EXECUTOR)
+                .configure(settings -> settings.with("subscriptions.invoicing.from", "earliest"));
+        startExecutor("invoicing");
         assertThat(pipeline.run(RENAME, REFUSED)).contains("is or was in use");
 
         // Each of these rows takes a page.

@@ -1,0 +1,75 @@
+package io.tailrace.system.guarantees;
+
+import static io.tailrace.system.guarantees.SubscribedShop.TIMEOUT;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.tailrace.system.fixture.PipelineSettings;
+import io.tailrace.testkit.RealParts;
+import io.tailrace.testkit.Stack;
+import java.sql.SQLException;
+import java.util.function.UnaryOperator;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Takes both ways out for the unread events of a pattern whose handler a deployment has removed. */
+@RealParts
+@Tag("long")
+class EndedPatternTest {
+
+    private static final int KEYS = 5;
+    private static final String KEPT = "sales.placed";
+    private static final String REMOVED = "sales.shipped";
+    private static final String CANCEL = "commands cancel --channel billing --name " + REMOVED;
+
+    private static final UnaryOperator<PipelineSettings> WITH_BILLING =
+            settings -> settings.subscription("billing", KEPT);
+
+    private SubscribedShop shop;
+
+    /** In each key, a removed event waits first, and another one waits behind an event that has a handler. */
+    @BeforeEach
+    void removeTheHandler(Stack stack) throws SQLException {
+        shop = new SubscribedShop(stack, KEYS, settings -> settings);
+        shop.deploy(KEPT, REMOVED).close();
+        shop.publish(REMOVED, 1);
+        shop.publish(KEPT, 2);
+        shop.publish(REMOVED, 3);
+        shop.publish(KEPT, 4);
+        shop.deploy(KEPT);
+        shop.awaitWaiting(4);
+    }
+
+    @AfterEach
+    void stop() {
+        shop.close();
+    }
+
+    @Test
+    void oneCallGivesThemUp() throws Exception {
+        assertThat(shop.parts.run(WITH_BILLING, "status -o json", 0)).contains("tailrace " + CANCEL);
+        assertThat(shop.parts.run("commands cancel --name " + REMOVED, 2)).contains("together with --channel");
+        assertThat(shop.parts.run(CANCEL + " --dry-run").lines().filter(line -> line.contains("would-be-ok")))
+                .hasSize(2 * KEYS);
+
+        shop.parts.run(CANCEL);
+
+        shop.awaitHandled(2, 4);
+        shop.awaitWaiting(0);
+        assertThat(shop.parts.run(CANCEL)).contains("no pending row has that name");
+        assertThat(shop.parts.run(WITH_BILLING, "status -o json", 0)).doesNotContain("has no handler");
+        assertThat(shop.parts.run(WITH_BILLING, "verify --since 1h", 0)).contains("Clean");
+        // The alert follows the pause, which is deleted once it is a minute old and has no rows.
+        shop.stack.execute("UPDATE tailrace.pause SET since = since - interval '1 minute'");
+        await().atMost(TIMEOUT).until(() -> shop.app.queryLong("SELECT count(*) FROM tailrace.pause") == 0);
+    }
+
+    @Test
+    void theyRunInOrderOnceTheHandlerIsBack() throws Exception {
+        shop.deploy(KEPT, REMOVED);
+
+        shop.awaitHandled(1, 2, 3, 4);
+    }
+}
