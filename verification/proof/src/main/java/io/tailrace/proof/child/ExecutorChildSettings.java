@@ -30,7 +30,7 @@ public record ExecutorChildSettings(ChildSettings common, String name, boolean s
 
     /** Kills and freezes may cost an event attempts, and must not make a dead letter. */
     private static final Map<String, Object> SUBSCRIPTION = Map.of(
-            "events", List.of(ScriptedEventHandler.PREFIX + "*"),
+            "events", ScriptedEventHandler.names(".*"),
             "workers", 2,
             "retry", Map.of("base", "250ms", "cap", "1s", "max-attempts", 1_000));
 

@@ -99,7 +99,8 @@ public final class KillPointInterceptor
     /** Empty for an event, which must not take a kill from the commands. */
     private static Optional<RecordKind> kind(Headers headers) {
         var decoded = KafkaHeaders.fromKafka(headers);
-        boolean isEvent = decoded.text(HeaderName.CE_TYPE).orElse("").startsWith(ScriptedEventHandler.PREFIX);
+        String name = decoded.text(HeaderName.CE_TYPE).orElse("");
+        boolean isEvent = ScriptedEventHandler.names(".").stream().anyMatch(name::startsWith);
         return isEvent ? Optional.empty() : decoded.kind();
     }
 

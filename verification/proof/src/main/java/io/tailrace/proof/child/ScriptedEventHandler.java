@@ -7,6 +7,7 @@ import io.tailrace.executor.handler.PayloadUnreadable;
 import io.tailrace.executor.handler.Result;
 import io.tailrace.proof.child.KillPointInterceptor.ExecutorStep;
 import java.sql.SQLException;
+import java.util.List;
 import java.util.Set;
 
 /** The event handler of the executor's crash test: inserts an effect row, and fails a few events once. Thread-safe. */
@@ -14,13 +15,14 @@ public final class ScriptedEventHandler implements EventHandler {
 
     public static final String SUBSCRIPTION = "proved";
 
-    static final String PREFIX = "proved.";
+    /** The first segments of the events' names. Each has its own destination. */
+    public static final List<String> CONTEXTS = List.of("ordered", "paid");
 
-    /** The name of the events that have a transaction each. */
-    public static final String ALONE = PREFIX + "alone";
+    /** Ends the names of the events that have a transaction each. */
+    public static final String ALONE = ".alone";
 
-    /** The name of the events that may share a transaction. */
-    public static final String SHARING = PREFIX + "sharing";
+    /** Ends the names of the events that may share a transaction. */
+    public static final String SHARING = ".sharing";
 
     /** Failures are rare, because an executor stops sharing after many rollbacks. */
     private static final int FAILS_ONE_IN = 251;
@@ -33,6 +35,11 @@ public final class ScriptedEventHandler implements EventHandler {
         this.sharing = sharing;
     }
 
+    /** Returns the name with this ending in each context. */
+    public static List<String> names(String ending) {
+        return CONTEXTS.stream().map(context -> context + ending).toList();
+    }
+
     @Override
     public String subscription() {
         return SUBSCRIPTION;
@@ -40,7 +47,7 @@ public final class ScriptedEventHandler implements EventHandler {
 
     @Override
     public Set<String> events() {
-        return Set.of(sharing ? SHARING : ALONE);
+        return Set.copyOf(names(sharing ? SHARING : ALONE));
     }
 
     @Override

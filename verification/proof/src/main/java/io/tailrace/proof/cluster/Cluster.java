@@ -23,6 +23,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -35,8 +36,11 @@ final class Cluster implements AutoCloseable {
     static final Namespace NAMESPACE = new Namespace(DATABASE);
     static final Topics TOPICS = new Topics(NAMESPACE);
 
-    /** The first segment of the events' name, which selects their destination. */
-    static final String CONTEXT = "shop";
+    /** The first segments of the events' names, which select their destinations. */
+    static final List<String> CONTEXTS = List.of("orders", "payments");
+
+    /** The destination of the second context after {@link #changeRoute}. */
+    static final String NEW_DESTINATION = TOPICS.defaultDestination("moved");
 
     static final Duration TIMEOUT = Duration.ofMinutes(3);
 
@@ -48,14 +52,14 @@ final class Cluster implements AutoCloseable {
     /** A broker's exit code. The parts exit with 0. */
     private static final int EXIT_AFTER_SIGTERM = 143;
 
-    /** Only addresses, names and the subscription. Everything else has its default. */
+    /** Only addresses, names, the subscription and a route. Everything else has its default. */
     private static final String CONFIG = """
             namespace: %1$s
             source: {host: 127.0.0.1, port: %2$s, database: %1$s, user: postgres, sslmode: disable}
             kafka: {bootstrap-servers: '%3$s'}
             subscriptions:
-              %4$s: {events: ['%5$s.*']}
-            router: {instance-id: %6$s, state-directory: '%7$s'}
+              %4$s: {events: [%5$s]}
+            router: {instance-id: %6$s, state-directory: '%7$s', routes: {rules: [%9$s]}}
             http: {port: %8$s}
             """;
 
@@ -97,13 +101,16 @@ final class Cluster implements AutoCloseable {
         BrokerCluster.NODES.forEach(brokers::start);
         postgres.createDatabase(DATABASE);
         sql.execute(EffectRecorder.CREATE_TABLE);
-        for (PartProcess part : parts) {
-            Files.writeString(configFile(part), config(part));
-        }
+        writeConfigFiles("");
         if (runVerb("db", "migrate") != 0) {
             throw new ProofAbortedException("tailrace db migrate failed; see " + logFile("db"));
         }
         BrokerCluster.NODES.forEach(brokers::awaitStarted);
+    }
+
+    /** Adds a route to the parts' files, which the routers then reload, each in its own time. */
+    void changeRoute() throws IOException {
+        writeConfigFiles("{pattern: '%s.*', topic: %s}".formatted(CONTEXTS.get(1), NEW_DESTINATION));
     }
 
     /** Runs a verb with the parts' configuration, and returns its exit code. Its log is named after the verb. */
@@ -177,16 +184,23 @@ final class Cluster implements AutoCloseable {
         }
     }
 
-    private String config(PartProcess part) {
+    private void writeConfigFiles(String rule) throws IOException {
+        for (PartProcess part : parts) {
+            Files.writeString(configFile(part), config(part, rule));
+        }
+    }
+
+    private String config(PartProcess part, String rule) {
         return CONFIG.formatted(
                 DATABASE,
                 postgres.port(),
                 brokers.bootstrapServers(),
                 EffectRecorder.SUBSCRIPTION,
-                CONTEXT,
+                CONTEXTS.stream().map("'%s.*'"::formatted).collect(Collectors.joining(", ")),
                 part.name,
                 directory.resolve(part.name).toString().replace("'", "''"),
-                part.httpPort);
+                part.httpPort,
+                rule);
     }
 
     private Path configFile(PartProcess part) {

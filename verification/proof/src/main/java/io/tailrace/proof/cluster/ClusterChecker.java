@@ -19,17 +19,16 @@ import java.util.Map;
 import java.util.function.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 
-/** Compares the committed rows with the destination topic and the handlers' effects, after the parts have stopped. */
+/** Compares the committed rows with the destination topics and the handlers' effects, after the parts have stopped. */
 record ClusterChecker(Cluster cluster, List<ClusterLoad.Written> written) {
 
     /** Adds each check's counts. The servers still run, so a check may also use {@link Cluster#runVerb}. */
     void addTo(ProofResult result) throws SQLException {
-        List<String> events = new ArrayList<>();
-        read(ClusterLoad.DESTINATION, record -> events.add(ClusterLoad.idOf(record)));
+        Map<String, List<String>> events = readDestinations();
         List<String> commands = effects(EffectRecorder.COMMAND);
         List<String> subscription = effects(EffectRecorder.SUBSCRIPTION);
         result.put("committed", written.size());
-        result.put("events", events.size());
+        result.put("events", events.values().stream().mapToInt(List::size).sum());
         result.put("commandEffects", commands.size());
         result.put("subscriptionEffects", subscription.size());
         result.addViolations(compare("event", written, events)
@@ -38,8 +37,27 @@ record ClusterChecker(Cluster cluster, List<ClusterLoad.Written> written) {
         result.addUnexpectedAttempts(attempts());
     }
 
-    /** @param arrivals ids in the order in which they were read or took effect */
+    /** A cluster that stalls early lacks the topic of the changed route. */
+    private Map<String, List<String>> readDestinations() {
+        Map<String, List<String>> events = new HashMap<>();
+        try (KafkaView kafka = new KafkaView(cluster.brokers.bootstrapServers())) {
+            ClusterLoad.DESTINATIONS.stream().filter(kafka::hasTopic).forEach(topic -> {
+                List<String> ids = new ArrayList<>();
+                read(topic, record -> ids.add(ClusterLoad.idOf(record)));
+                events.put(topic, ids);
+            });
+        }
+        return events;
+    }
+
+    /** @param arrivals ids in the order in which they took effect */
     static DeliveryFindings compare(String name, List<ClusterLoad.Written> written, List<String> arrivals) {
+        return compare(name, written, Map.of(name, arrivals));
+    }
+
+    /** @param arrivals the ids of each topic. A key has no order across topics. */
+    private static DeliveryFindings compare(
+            String name, List<ClusterLoad.Written> written, Map<String, List<String>> arrivals) {
         DeliveryChecker checker = new DeliveryChecker(name);
         // One writer commits all rows, so its order serves as their place.
         Map<String, Place> places = new HashMap<>();
@@ -47,7 +65,8 @@ record ClusterChecker(Cluster cluster, List<ClusterLoad.Written> written) {
             checker.addCommitted(new CommittedRow(row.id(), row.key(), places.size(), false));
             places.put(row.id(), new Place(0, places.size()));
         }
-        arrivals.forEach(id -> checker.addDelivery(new ObservedDelivery(id, name, places.get(id), null, false)));
+        arrivals.forEach((topic, ids) ->
+                ids.forEach(id -> checker.addDelivery(new ObservedDelivery(id, topic, places.get(id), null, false))));
         return checker.findings();
     }
 

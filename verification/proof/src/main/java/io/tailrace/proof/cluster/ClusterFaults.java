@@ -58,6 +58,14 @@ final class ClusterFaults {
         measure("none", true);
     }
 
+    /** Sends one context to another topic, while the subscription takes both. */
+    void changeRoute() throws IOException, SQLException {
+        cluster.log("changing a route");
+        cluster.changeRoute();
+        cluster.await("the topic of the new route", () -> kafka.hasTopic(Cluster.NEW_DESTINATION));
+        measure("change-route", true);
+    }
+
     void inject(ClusterFault fault) throws IOException, SQLException {
         if (fault.action == Action.KILL_IN_REBALANCE) {
             killInRebalance(fault);

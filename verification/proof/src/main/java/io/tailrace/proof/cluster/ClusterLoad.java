@@ -17,15 +17,20 @@ import java.util.Map;
 import java.util.Random;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 
 /**
  * Writes an event and a command in each transaction, at a steady rate, and measures how long they take to arrive. Both
- * rows have the same id and key. Only one thread may call it.
+ * rows have the same id and key, and the event has either of two contexts. Only one thread may call it.
  */
 final class ClusterLoad implements AutoCloseable {
 
-    static final String DESTINATION = Cluster.TOPICS.defaultDestination(Cluster.CONTEXT);
+    static final List<String> DESTINATIONS = Stream.concat(
+                    Cluster.CONTEXTS.stream().map(Cluster.TOPICS::defaultDestination),
+                    Stream.of(Cluster.NEW_DESTINATION))
+            .toList();
+
     static final int KEYS = 300;
 
     /** Half of the rows have one of these keys, so that a fault finds several rows of a key under way. */
@@ -72,7 +77,7 @@ final class ClusterLoad implements AutoCloseable {
         this.sampleRows = Math.max(MIN_SAMPLE_ROWS, SAMPLE_SECONDS * settings.rate());
         this.reader = cluster.sql.connect();
         writer.start("writer", () -> write(settings.rate(), new Random(settings.seed())));
-        observer.start("observer", () -> observe(kafka));
+        DESTINATIONS.forEach(topic -> observer.start("observer of " + topic, () -> observe(kafka, topic)));
     }
 
     static String idOf(ConsumerRecord<byte[], byte[]> record) {
@@ -155,8 +160,8 @@ final class ClusterLoad implements AutoCloseable {
             for (long number = 1; writer.isRunning(); number++) {
                 UUID id = new UUID(0x4000L, Long.MIN_VALUE + number);
                 String key = "key-" + random.nextInt(random.nextBoolean() ? HOT_KEYS : KEYS);
-                SqlRunner.execute(
-                        connection, INSERT, id, Cluster.CONTEXT + ".placed", key, id, EffectRecorder.COMMAND, key);
+                String context = Cluster.CONTEXTS.get(random.nextInt(Cluster.CONTEXTS.size()));
+                SqlRunner.execute(connection, INSERT, id, context + ".happened", key, id, EffectRecorder.COMMAND, key);
                 written.add(new Written(id.toString(), key, clock.millis()));
                 Wait.untilNanoTime(start + number * 1_000_000_000 / rate);
             }
@@ -164,11 +169,11 @@ final class ClusterLoad implements AutoCloseable {
     }
 
     /** Reads as an application would, with Kafka's default timeouts. */
-    private void observe(KafkaView kafka) {
+    private void observe(KafkaView kafka, String topic) {
         while (observer.isRunning()) {
             // A router creates the topic for the first event.
-            if (kafka.hasTopic(DESTINATION)) {
-                try (TopicScan scan = new TopicScan(cluster.brokers.bootstrapServers(), List.of(DESTINATION))) {
+            if (kafka.hasTopic(topic)) {
+                try (TopicScan scan = new TopicScan(cluster.brokers.bootstrapServers(), List.of(topic))) {
                     while (observer.isRunning()) {
                         scan.poll().forEach(record -> events.putIfAbsent(idOf(record), clock.millis()));
                     }

@@ -97,6 +97,9 @@ public final class ClusterProof {
     private void injectAll(ClusterFaults faults) throws IOException, SQLException {
         int total = settings.rounds() * settings.faults().size();
         for (int i = 0; i < total; i++) {
+            if (i == total / 2) {
+                faults.changeRoute();
+            }
             cluster.log("fault %s of %s".formatted(i + 1, total));
             faults.inject(settings.faults().get(i % settings.faults().size()));
         }

@@ -2,6 +2,7 @@ package io.tailrace.proof.commands;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tailrace.contract.Health;
+import io.tailrace.contract.config.RouterConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.embedded.harness.Wait;
@@ -55,6 +56,7 @@ public final class CommandsProof {
     private final Testbed testbed;
     private final WriterPool writers;
     private final OutboxRouter router;
+    private final RouterConfig routerConfig;
     private final ProofReplayer replays;
     private final EnumCounts<ExecutorFaults.Point> kills = new EnumCounts<>(ExecutorFaults.Point.class);
     private ProofProcess engine;
@@ -62,11 +64,17 @@ public final class CommandsProof {
     private long waitedForDatabase;
     private int splits;
 
-    private CommandsProof(KillSettings settings, Testbed testbed, WriterPool writers, OutboxRouter router) {
+    private CommandsProof(
+            KillSettings settings,
+            Testbed testbed,
+            WriterPool writers,
+            OutboxRouter router,
+            RouterConfig routerConfig) {
         this.settings = settings;
         this.testbed = testbed;
         this.writers = writers;
         this.router = router;
+        this.routerConfig = routerConfig;
         this.replays = new ProofReplayer(testbed, "tailrace prove commands");
         this.engine = testbed.startEngine();
     }
@@ -90,7 +98,7 @@ public final class CommandsProof {
                     ExecutorChildSettings.routerConfig(testbed.childSettings(), directory.resolve("router"), contracts);
             try (OutboxRouter router = new OutboxRouter(config, new SimpleMeterRegistry(), Clock.systemUTC());
                     WriterPool writers = new WriterPool(testbed.sql, settings.seed())) {
-                return new CommandsProof(settings, testbed, writers, router).run(longOutage);
+                return new CommandsProof(settings, testbed, writers, router, config.router()).run(longOutage);
             }
         }
     }
@@ -119,6 +127,8 @@ public final class CommandsProof {
                 supervise();
             }
             if (i == (settings.kills() + 1) / 2) {
+                router.reload(routerConfig.with(events.changedRoutes(), routerConfig.retry()));
+                testbed.log("Changed a route of the subscription's events");
                 injectOutages();
                 if (!longOutage.isZero()) {
                     awaitDone();
@@ -162,7 +172,7 @@ public final class CommandsProof {
         schedules.addChecks(verdict);
         limits.addChecks(verdict, faults);
         events.addChecks(verdict);
-        verdict.addVerification(testbed.verify(testbed.config.router().routes()), Set.of());
+        verdict.addVerification(testbed.verify(events.changedRoutes()), Set.of());
         if (!longOutage.isZero()) {
             outage.addCoverage(verdict);
         }

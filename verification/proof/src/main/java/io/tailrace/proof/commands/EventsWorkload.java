@@ -1,6 +1,9 @@
 package io.tailrace.proof.commands;
 
+import io.tailrace.broker.client.AdminCalls;
+import io.tailrace.contract.config.RoutesConfig;
 import io.tailrace.embedded.harness.SqlRunner;
+import io.tailrace.embedded.harness.TopicScan;
 import io.tailrace.embedded.harness.Wait;
 import io.tailrace.proof.ProofResult;
 import io.tailrace.proof.Testbed;
@@ -8,10 +11,13 @@ import io.tailrace.proof.child.ScriptedEventHandler;
 import io.tailrace.proof.load.WriterPool;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Publishes events for {@link ScriptedEventHandler} through all kills and outages of the crash test. They come in bursts,
- * so that they share transactions. Each payload is a number that rises within its key.
+ * so that they share transactions. Each payload is a number that rises within its key, and a key's events alternate
+ * between two contexts.
  */
 final class EventsWorkload {
 
@@ -26,9 +32,11 @@ final class EventsWorkload {
             CREATE TABLE proof_event_effect (
                 id uuid NOT NULL, n bigint GENERATED ALWAYS AS IDENTITY, xid xid8 NOT NULL DEFAULT pg_current_xact_id())""";
 
+    private static final String CONTEXTS = "ARRAY['" + String.join("', '", ScriptedEventHandler.CONTEXTS) + "']";
+
     private static final String EVENTS =
-            "(SELECT id, ordering_key, payload FROM tailrace.outbox WHERE event_name IN ('%s', '%s')) o"
-                    .formatted(ScriptedEventHandler.ALONE, ScriptedEventHandler.SHARING);
+            "(SELECT id, ordering_key, payload FROM tailrace.outbox WHERE split_part(event_name, '.', 1) = ANY (%s)) o"
+                    .formatted(CONTEXTS);
 
     private static final String PENDING = "SELECT count(*) FROM " + EVENTS
             + " WHERE NOT EXISTS (SELECT FROM tailrace.delivery d WHERE d.subscription = '"
@@ -38,7 +46,7 @@ final class EventsWorkload {
     /** Adds nothing while a burst's worth of the same keys is pending, so that a busy machine finishes. */
     private static final String INSERT = """
             INSERT INTO tailrace.outbox (id, event_name, ordering_key, payload)
-            SELECT gen_random_uuid(), '%1$s', '%2$s' || mod(n, %3$s), to_json(n)
+            SELECT gen_random_uuid(), (%6$s)[1 + mod(n / %3$s, 2)] || '%1$s', '%2$s' || mod(n, %3$s), to_json(n)
             FROM (SELECT nextval('proof_event_number') AS n FROM generate_series(1, %4$s)) numbers
             WHERE (%5$s AND starts_with(o.ordering_key, '%2$s')) < %4$s ORDER BY n""";
 
@@ -74,6 +82,16 @@ final class EventsWorkload {
         testbed.sql.execute(insertSql(ScriptedEventHandler.SHARING, "backlog/", BACKLOG_KEYS, 2 * BACKLOG_KEYS));
     }
 
+    /** Returns routes that send the second context to another topic, which must not concern the subscription. */
+    RoutesConfig changedRoutes() {
+        String pattern = ScriptedEventHandler.names(".*").get(1);
+        return new RoutesConfig(RoutesConfig.Default.CONTEXT, List.of(new RoutesConfig.Rule(pattern, newTopic())));
+    }
+
+    private String newTopic() {
+        return testbed.config.topicNames().defaultDestination("moved");
+    }
+
     /** Waits for the remaining events, once the writers have stopped. */
     void finish(Runnable supervise) throws SQLException {
         testbed.awaitZero(PENDING, supervise);
@@ -89,18 +107,32 @@ final class EventsWorkload {
                 "sharedEventTransactions",
                 sql.number(SHARED),
                 "No shared transaction of events committed, so their sharing is untested.");
+        verdict.expectNonZero(
+                "eventsOnChangedRoute",
+                countOnNewTopic(),
+                "No event took the changed route, so the change is untested.");
     }
 
-    /** Both names have the same keys, so that a key changes between the two ways to run. */
+    private long countOnNewTopic() {
+        AtomicLong count = new AtomicLong();
+        if (AdminCalls.await(testbed.admin.listTopics().names()).contains(newTopic())) {
+            try (TopicScan scan = testbed.scan(List.of(newTopic()))) {
+                testbed.readToEnd(scan, record -> count.incrementAndGet());
+            }
+        }
+        return count.get();
+    }
+
+    /** Both endings have the same keys, so that a key changes between the two ways to run. */
     private static void topUp(Connection connection) throws SQLException {
-        for (String name : new String[] {ScriptedEventHandler.ALONE, ScriptedEventHandler.SHARING}) {
-            SqlRunner.execute(connection, insertSql(name, "steady/", STEADY_KEYS, STEADY_BURST));
+        for (String ending : new String[] {ScriptedEventHandler.ALONE, ScriptedEventHandler.SHARING}) {
+            SqlRunner.execute(connection, insertSql(ending, "steady/", STEADY_KEYS, STEADY_BURST));
             connection.commit();
             Wait.millis(500);
         }
     }
 
-    private static String insertSql(String name, String keyPrefix, int keys, int rows) {
-        return INSERT.formatted(name, keyPrefix, keys, rows, PENDING);
+    private static String insertSql(String ending, String keyPrefix, int keys, int rows) {
+        return INSERT.formatted(ending, keyPrefix, keys, rows, PENDING, CONTEXTS);
     }
 }
