@@ -2,6 +2,8 @@ package io.tailrace.router.topology;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tailrace.broker.client.KafkaHeaders;
+import io.tailrace.broker.subscription.Enrollment;
+import io.tailrace.broker.subscription.Enrollments;
 import io.tailrace.contract.config.EngineConfig;
 import io.tailrace.contract.config.ExecutorConfig;
 import io.tailrace.contract.config.HttpConfig;
@@ -22,6 +24,7 @@ import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.ControlAction;
 import io.tailrace.contract.record.RecordKind;
 import io.tailrace.contract.retry.RetryPolicy;
+import io.tailrace.contract.route.OnDeadLetter;
 import io.tailrace.router.decode.InputLimits;
 import io.tailrace.router.flow.RouterContext;
 import io.tailrace.router.flow.RowPolicies;
@@ -32,6 +35,7 @@ import io.tailrace.router.output.RecordRedactor;
 import io.tailrace.router.routing.ReloadableRoutes;
 import io.tailrace.router.routing.RoutingDecider;
 import io.tailrace.router.routing.RoutingTable;
+import io.tailrace.router.routing.Subscribers;
 import io.tailrace.router.state.StateSplit;
 import io.tailrace.router.streams.RouterStateDirectory;
 import io.tailrace.router.streams.StreamsSettings;
@@ -71,6 +75,22 @@ public final class SimulatedRouter implements AutoCloseable {
 
     /** Name of the only subscription. */
     public static final String SUBSCRIPTION = "billing";
+
+    /** The pattern of its events. */
+    public static final String SUBSCRIBED = "c.*";
+
+    /** The routes alone decide whether a dead letter of the router stops its key. */
+    private static final Subscribers.Recorded ENROLLED = new Subscribers.Recorded(
+            Map.of(
+                    new Enrollments.Key(SUBSCRIPTION, "shop"),
+                    new Enrollment(
+                            SUBSCRIPTION,
+                            OnDeadLetter.CONTINUE,
+                            Map.of(SUBSCRIBED, Enrollment.Span.ADDED),
+                            List.of(SUBSCRIBED),
+                            true,
+                            Optional.empty())),
+            true);
 
     /** Kafka's default for {@code delete.retention.ms}. */
     private static final long DEFAULT_TOMBSTONE_MILLIS = Duration.ofDays(1).toMillis();
@@ -360,7 +380,11 @@ public final class SimulatedRouter implements AutoCloseable {
     private TopologyTestDriver start() {
         configure();
         Topics topics = topics();
-        RoutingDecider decider = new RoutingDecider(routes, broker, contracts.newCheck(METRICS, clock));
+        RoutingDecider decider = new RoutingDecider(
+                routes,
+                broker,
+                contracts.newCheck(METRICS, clock),
+                new Subscribers(topics.namespace(), List.of(), () -> ENROLLED));
         RowPolicies rules = new RowPolicies(
                 new InputLimits(options.maxMessageBytes()),
                 new LaneLimits(options.laneRows(), 1 << 30, 1_000),

@@ -181,7 +181,7 @@ final class ScenarioGenerator {
                         : new SimulationStep.Refuse("r" + (rows + random.nextInt(2))),
                 () -> new SimulationStep.Violate("r" + (rows + random.nextInt(2))),
                 () -> new SimulationStep.RegistryFault(pick(SimulationStep.RegistryFault.Kind.values())),
-                () -> new SimulationStep.Reroute(pick(new String[] {"a", "b"}), pick(new String[] {"a", "b", "d", ""})),
+                () -> new SimulationStep.Reroute(topic(), pick(new String[] {"a", "b", "d", ""})),
                 () -> new Execute(1 + random.nextInt(3), pick(Execute.End.values())),
                 () -> new SimulationStep.Failover(1 + random.nextInt(6)),
                 () -> new SimulationStep.SetClock(

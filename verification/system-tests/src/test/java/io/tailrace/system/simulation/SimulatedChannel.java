@@ -1,26 +1,35 @@
 package io.tailrace.system.simulation;
 
+import io.tailrace.broker.client.KafkaHeaders;
+import io.tailrace.broker.topic.PartitionHistory;
+import io.tailrace.contract.config.SubscriptionConfig;
+import io.tailrace.contract.header.Addresses;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Bytes;
-import io.tailrace.contract.record.Origin;
 import io.tailrace.contract.record.Place;
 import io.tailrace.contract.record.RecordKind;
 import io.tailrace.executor.claim.ClaimRequest;
 import io.tailrace.executor.claim.CommandTable;
-import io.tailrace.executor.claim.EventContent;
 import io.tailrace.executor.claim.InboxTable;
 import io.tailrace.executor.claim.RowTable;
+import io.tailrace.executor.consumer.DueRecordDecoder.MalformedRecordException;
+import io.tailrace.executor.consumer.EventDecoder;
 import io.tailrace.executor.queue.DueRecord;
 import io.tailrace.router.topology.SimulatedRouter;
 import io.tailrace.router.topology.SimulatedRouter.TopicRecord;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.UUID;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.header.internals.RecordHeaders;
+import org.apache.kafka.common.record.TimestampType;
 
 /**
  * The table and topics that a simulated executor uses, either for commands or for the subscription.
@@ -31,7 +40,7 @@ import org.apache.kafka.common.TopicPartition;
  */
 record SimulatedChannel(String name, RowTable table, String source) {
 
-    /** The topic that the subscription reads. */
+    /** The context of the events that the subscription takes. */
     static final String SUBSCRIBED_TOPIC = "c";
 
     private static final Topics TOPICS = SimulatedRouter.topics();
@@ -41,6 +50,14 @@ record SimulatedChannel(String name, RowTable table, String source) {
 
     private static final int GENERATION_SHIFT = 40;
 
+    private static final EventDecoder EVENTS = new EventDecoder(
+            new SubscriptionConfig(SimulatedRouter.SUBSCRIPTION, List.of(SimulatedRouter.SUBSCRIBED)),
+            TOPICS,
+            SimulatedRawRecords.SOURCE,
+            PartitionHistory.of(1),
+            record ->
+                    Addresses.contains(KafkaHeaders.text(record, HeaderName.ADDRESSES), SimulatedRouter.SUBSCRIPTION));
+
     static SimulatedChannel ofCommands() {
         return new SimulatedChannel(Topics.COMMANDS, new CommandTable(TableNames.DEFAULT, TIMEOUT), TOPICS.commands());
     }
@@ -48,7 +65,7 @@ record SimulatedChannel(String name, RowTable table, String source) {
     static SimulatedChannel ofEvents() {
         String name = SimulatedRouter.SUBSCRIPTION;
         return new SimulatedChannel(
-                name, new InboxTable(name, TableNames.DEFAULT, TIMEOUT), TOPICS.defaultDestination(SUBSCRIBED_TOPIC));
+                name, new InboxTable(name, TableNames.DEFAULT, TIMEOUT), TOPICS.subscriptionStream());
     }
 
     boolean isSubscription() {
@@ -63,12 +80,15 @@ record SimulatedChannel(String name, RowTable table, String source) {
         return TOPICS.retry(name);
     }
 
-    /** Decodes a record as the real executor does. */
+    /** Decodes an event with the executor's decoder, and a command as the executor does. */
     DueRecord decode(TopicRecord record, int partition, long offset, int generation) {
+        if (isSubscription()) {
+            return decodeEvent(record, partition, offset);
+        }
         boolean redelivered = record.topic().equals(redelivery());
         Headers headers = record.headers();
         Place seq = headers.place(HeaderName.SEQ).orElseThrow();
-        Place first = isSubscription() ? seq : new Place(seq.epoch(), ((long) generation << GENERATION_SHIFT) + offset);
+        Place first = new Place(seq.epoch(), ((long) generation << GENERATION_SHIFT) + offset);
         UUID id = UUID.fromString(headers.text(HeaderName.CE_ID).orElseThrow());
         ClaimRequest row = new ClaimRequest(
                 id,
@@ -78,27 +98,38 @@ record SimulatedChannel(String name, RowTable table, String source) {
                 headers.intValue(HeaderName.TURN).orElse(0),
                 OptionalLong.empty(),
                 headers.kind().filter(RecordKind.BURY::equals).isPresent(),
-                isSubscription() ? content(record, seq) : null);
+                null);
         return new DueRecord(
                 new TopicPartition(record.topic(), partition),
                 offset,
                 Objects.requireNonNullElse(record.key(), Bytes.utf8("")),
                 record.value(),
-                isSubscription() ? headers.with(HeaderName.PAYLOAD, "inline") : headers,
+                headers,
                 redelivered,
                 row);
     }
 
-    private static EventContent content(TopicRecord record, Place seq) {
-        return new EventContent(
-                record.headers().text(HeaderName.CE_TYPE).orElseThrow(),
-                1,
-                record.value(),
-                false,
-                "application/json",
-                null,
-                Origin.NONE,
-                new EventContent.RawMetadata(0, seq.offset(), 0),
-                record.headers().kind().filter(RecordKind.REPLAY::equals).isPresent());
+    private static DueRecord decodeEvent(TopicRecord sent, int partition, long offset) {
+        Bytes value = sent.value();
+        ConsumerRecord<byte[], byte[]> record = new ConsumerRecord<>(
+                sent.topic(),
+                partition,
+                offset,
+                0,
+                TimestampType.CREATE_TIME,
+                ConsumerRecord.NULL_SIZE,
+                ConsumerRecord.NULL_SIZE,
+                Objects.requireNonNull(sent.key()).array(),
+                value == null ? null : value.array(),
+                new RecordHeaders(KafkaHeaders.toKafka(sent.headers())),
+                Optional.empty());
+        if (!EVENTS.accepts(record)) {
+            throw new IllegalStateException("the only subscription does not take " + sent);
+        }
+        try {
+            return EVENTS.decode(record);
+        } catch (MalformedRecordException e) {
+            throw new IllegalStateException("the executor cannot read " + sent, e);
+        }
     }
 }

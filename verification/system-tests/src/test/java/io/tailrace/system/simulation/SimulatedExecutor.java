@@ -80,7 +80,7 @@ final class SimulatedExecutor {
         Objects.requireNonNull(topics.get(channel.source())).multiplyPartitions(factor);
     }
 
-    /** A subscription's destination is left as it is. */
+    /** The subscriptions' stream is left as it is. */
     void copyUnread(int partitions, boolean isNewCluster) {
         topics.forEach((name, topic) -> {
             if (!channel.isSubscription() || name.equals(channel.redelivery())) {

@@ -28,7 +28,7 @@ final class SimulatedTopic {
     private final long[] endOffsets = new long[MAX_PARTITIONS];
     private PartitionBarriers barriers = newBarriers();
 
-    /** Stays 0 for a destination, which alone has barriers. */
+    /** Stays 0 for the subscriptions' stream, which alone has barriers. */
     private int generation;
 
     SimulatedTopic(String topic) {

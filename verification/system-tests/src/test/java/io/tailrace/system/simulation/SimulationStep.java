@@ -41,7 +41,7 @@ interface SimulationStep {
     /**
      * The application inserts an event.
      *
-     * @param topic {@code a}, {@code b} or {@code c}; the subscription reads {@code c}
+     * @param topic {@code a}, {@code b} or {@code c}; the subscription takes the events of {@code c}
      * @param script handler outcomes, as in {@link Command}
      */
     record Event(String row, String key, String topic, String script) implements SimulationStep {
@@ -272,7 +272,7 @@ interface SimulationStep {
         }
     }
 
-    /** The router delivers what is committed; then the partitions of the subscription's topic are multiplied over that backlog. */
+    /** The router delivers what is committed; then the partitions of the subscriptions' stream are multiplied over that backlog. */
     record AddPartitions(int factor) implements SimulationStep {
         @Override
         public void apply(SimulatedPipeline world) throws SQLException {
