@@ -1,14 +1,29 @@
 package io.tailrace.system.compatibility;
 
+import static io.tailrace.system.compatibility.TwoContextLoad.ORDER;
+import static io.tailrace.system.compatibility.TwoContextLoad.PAYMENT;
+import static io.tailrace.system.compatibility.TwoContextLoad.TIMEOUT;
+import static io.tailrace.system.fixture.BillingHandler.BILLING;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.tailrace.broker.client.AdminCalls;
 import io.tailrace.broker.client.KafkaHeaders;
+import io.tailrace.broker.subscription.CatchUp;
+import io.tailrace.broker.subscription.Enrollment;
+import io.tailrace.broker.subscription.Enrollments;
 import io.tailrace.broker.topic.PartitionHistory;
 import io.tailrace.broker.topic.PartitionHistory.StoredCount;
+import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.Mark;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.embedded.harness.SqlRunner;
+import io.tailrace.executor.CommandExecutor;
+import io.tailrace.executor.handler.EventContext;
+import io.tailrace.executor.handler.EventHandler;
+import io.tailrace.executor.handler.Handlers;
+import io.tailrace.executor.handler.Result;
 import io.tailrace.system.fixture.BillingHandler;
 import io.tailrace.system.fixture.ChildPart;
 import io.tailrace.system.fixture.PipelineSettings;
@@ -20,16 +35,23 @@ import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import io.tailrace.testkit.TopicReader;
 import java.io.File;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.time.Clock;
 import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.apache.kafka.clients.admin.Admin;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIf;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -46,6 +68,7 @@ class RollingUpgradeTest {
 
     private static final Duration START_TIMEOUT = Duration.ofSeconds(90);
     private static final int KEYS = 4;
+    private static final String LEDGER = "ledger";
 
     private static final String SCHEDULE_TWICE = """
             SELECT string_agg(outcome, ' ') FROM unnest(ARRAY['north', 'south', 'north', 'south']) tenant,
@@ -190,9 +213,7 @@ class RollingUpgradeTest {
     }
 
     private static PipelineSettings settings(PipelineSettings settings) {
-        return settings.route("shop.*")
-                .subscription(BillingHandler.BILLING, "shop.order")
-                .sessionTimeout(Duration.ofSeconds(2));
+        return settings.route("shop.*").subscription(BILLING, "shop.order").sessionTimeout(Duration.ofSeconds(2));
     }
 
     /** Replaces a running part with another version and commits rows while it starts. */
@@ -211,6 +232,237 @@ class RollingUpgradeTest {
             insertRows(app, ++n);
             assertThat(app.queryString(SCHEDULE_TWICE.formatted(n))).isEqualTo("SCHEDULED SCHEDULED IGNORED IGNORED");
             child.awaitReady();
+        }
+    }
+
+    /** Whether the release's subscriptions read the destinations. Earlier releases lack what these tests use. */
+    static boolean isLastWithoutStream() {
+        return Files.exists(Path.of(System.getProperty(RELEASE, ""), "broker-0.7.0.jar"));
+    }
+
+    @Test
+    @EnabledIf("isLastWithoutStream")
+    void subscriptionMovesToTheStreamUnderLoadAndThroughKills(Stack stack) throws Exception {
+        TestApplication app = TestApplication.create(new SqlRunner(stack.jdbcUrl()));
+        Path current = BillingHandler.writeServiceFile(directory.resolve("handlers"));
+        Path release = Path.of(releaseClassPath() + File.pathSeparator + current);
+        try (TestPipeline pipeline = installRelease(stack);
+                TwoContextLoad load = new TwoContextLoad(stack);
+                Connection gate = stack.connect()) {
+            pipeline.startChild(PipelineStage.ROUTER, release);
+            ChildPart oldEngine = pipeline.startChild(PipelineStage.ENGINE, release);
+            ChildPart oldExecutor = pipeline.startChildBeside(PipelineStage.EXECUTOR, release);
+            load.awaitFlow(BILLING);
+            holdBackThreeKeys(app, pipeline, load);
+
+            pipeline.run("db migrate");
+            pipeline.startChild(PipelineStage.ROUTER, current).awaitReady();
+            ChildPart executor = pipeline.startChild(PipelineStage.EXECUTOR, current);
+            executor.awaitReady();
+            assertThat(executor.readiness()).anyMatch(line -> line.contains("once its older executors have stopped"));
+            load.awaitFlow(BILLING);
+            assertThat(enrollment(pipeline)).isEmpty();
+
+            // These events keep the catch-up from ending, and the later ones of their keys are its backlog.
+            SqlRunner.execute(gate, "DO 'BEGIN PERFORM pg_advisory_lock(7); END'");
+            load.beginKey("slow-order", ORDER, "{\"lock\":7}");
+            load.beginKey("slow-payment", PAYMENT, "{\"lock\":7}");
+            load.awaitFlow(BILLING);
+            oldExecutor.kill();
+            for (int round = 0; round < 10; round++) {
+                load.insertRound();
+            }
+            await("the catch-up is planned")
+                    .atMost(TIMEOUT)
+                    .until(() -> !topicsOfCatchUp(pipeline).isEmpty());
+            int lastInDestinations = load.insertRound();
+            await("the catch-up runs")
+                    .atMost(TIMEOUT)
+                    .until(() -> executor.console().contains("reads events from the topics"));
+            executor.kill();
+            pipeline.startChild(PipelineStage.ROUTER, current);
+            assertThat(topicsOfCatchUp(pipeline))
+                    .contains(pipeline.destination("orders"), pipeline.destination("payments"));
+            pipeline.startChild(PipelineStage.EXECUTOR, current).awaitReady();
+            SqlRunner.execute(gate, "DO 'BEGIN PERFORM pg_advisory_unlock(7); END'");
+            load.awaitFlow(BILLING);
+            assertThat(topicsOfCatchUp(pipeline)).isEmpty();
+            oldEngine.stop();
+            pipeline.start(PipelineStage.ENGINE);
+
+            try (CommandExecutor ledger = newSubscription(pipeline)) {
+                ledger.start();
+                load.awaitFlow(LEDGER);
+                releaseThreeKeys(app, pipeline);
+                load.assertOnceAndInOrder(BILLING, lastInDestinations);
+                load.assertOnceAndInOrder(LEDGER, 0);
+            }
+        }
+    }
+
+    /** Leaves a waiting event, and a key each behind a dead letter of the subscription and of the router. */
+    private static void holdBackThreeKeys(TestApplication app, TestPipeline pipeline, TwoContextLoad load)
+            throws SQLException {
+        load.beginKey("waits", ORDER, "{\"needs\":\"mended\"}");
+        load.beginKey("stops", ORDER, "{\"rejectUnless\":\"mended\"}");
+        load.beginKey("unrouted", "refunds.granted", "{}");
+        await("the waiting event and the dead letters").atMost(TIMEOUT).untilAsserted(() -> {
+            assertThat(app.queryString("SELECT string_agg(ordering_key || ' ' || status, ', ') FROM tailrace.delivery"))
+                    .contains("waits PENDING", "stops DEAD");
+            for (String channel : List.of(BILLING, Topics.EVENTS)) {
+                assertThat(pipeline.stack().reader().read(pipeline.topics().deadLetters(channel)))
+                        .hasSize(1);
+            }
+        });
+    }
+
+    private static void releaseThreeKeys(TestApplication app, TestPipeline pipeline) throws SQLException {
+        assertThat(app.effects()).extracting(TestApplication.Effect::key).doesNotContain("unrouted");
+        assertThat(app.numberedEffects(BILLING)).noneMatch(effect -> effect.matches("(waits|stops)/.*"));
+        app.switchOn("mended");
+        pipeline.configure(settings -> settings.route("refunds.*"))
+                .startChild(PipelineStage.ROUTER)
+                .awaitReady();
+        pipeline.run("dlq replay --channel events --key unrouted");
+        pipeline.run("dlq replay --channel billing --key stops");
+    }
+
+    /** Each process has all three parts, so the first new executor meets routers and executors of the release. */
+    @Test
+    @EnabledIf("isLastWithoutStream")
+    void processesWithAllPartsAreReplacedOneByOne(Stack stack) throws Exception {
+        TestApplication.create(new SqlRunner(stack.jdbcUrl()));
+        Path current = BillingHandler.writeServiceFile(directory.resolve("handlers"));
+        Path release = Path.of(releaseClassPath() + File.pathSeparator + current);
+        try (TestPipeline pipeline = installRelease(stack);
+                TwoContextLoad load = new TwoContextLoad(stack)) {
+            List<ChildPart> old = List.of(startAll(pipeline, "a", release), startAll(pipeline, "b", release));
+            load.awaitFlow(BILLING);
+
+            pipeline.run("db migrate");
+            for (int i = 0; i < old.size(); i++) {
+                startAll(pipeline, "new-" + i, current);
+                old.get(i).stop();
+                load.awaitFlow(BILLING);
+            }
+
+            assertThat(enrollment(pipeline).orElseThrow().isConfirmed()).isTrue();
+            load.assertOnceAndInOrder(BILLING, load.insertRound());
+        }
+    }
+
+    private ChildPart startAll(TestPipeline pipeline, String name, Path classes) {
+        ChildPart child =
+                pipeline.configure(settings -> asRouter(settings, name)).startAllInChild(classes);
+        child.awaitReady();
+        return child;
+    }
+
+    private PipelineSettings asRouter(PipelineSettings settings, String name) {
+        return settings.with("router.instance-id", name)
+                .with("router.state-directory", directory.resolve(name).toString());
+    }
+
+    @Test
+    @EnabledIf("isLastWithoutStream")
+    void partsOfTheReleaseAreRefusedAfterTheSwitch(Stack stack) throws Exception {
+        TestApplication.create(new SqlRunner(stack.jdbcUrl()));
+        Path current = BillingHandler.writeServiceFile(directory.resolve("handlers"));
+        Path release = Path.of(releaseClassPath() + File.pathSeparator + current);
+        Handlers handlers = Handlers.builder().add(new BillingHandler()).build();
+        try (TestPipeline pipeline = installRelease(stack);
+                TwoContextLoad load = new TwoContextLoad(stack)) {
+            ChildPart old = pipeline.startAllInChild(release);
+            load.awaitFlow(BILLING);
+            old.stop();
+            pipeline.run("db migrate");
+            pipeline.start(PipelineStage.ROUTER, PipelineStage.ENGINE);
+            pipeline.launch(PipelineStage.EXECUTOR, pipeline.newExecutor(handlers));
+            load.awaitFlow(BILLING);
+            int lastInDestinations = load.insertRound();
+            awaitNoOffsetsOfDestinations(pipeline);
+
+            pipeline.configure(settings -> asRouter(settings, "returned"));
+            assertRouterIsBarred(pipeline, release);
+            load.awaitFlow(BILLING);
+            pipeline.stop(PipelineStage.ROUTER);
+            int routed = stack.reader().read(pipeline.destination("orders")).size();
+            assertRouterIsBarred(pipeline, release);
+            assertThat(stack.reader().read(pipeline.destination("orders"))).hasSize(routed);
+            pipeline.start(PipelineStage.ROUTER);
+            load.awaitFlow(BILLING);
+
+            ChildPart executor = pipeline.startChild(PipelineStage.EXECUTOR, release);
+            assertThat(executor.awaitExit()).isNotZero();
+            assertThat(executor.console()).contains("has run before but has no offset");
+            load.assertOnceAndInOrder(BILLING, lastInDestinations);
+        }
+    }
+
+    private static void awaitNoOffsetsOfDestinations(TestPipeline pipeline) {
+        TailraceConfig config = pipeline.config();
+        String group = config.namespace().executorGroup(BILLING, config.source().name());
+        try (Admin admin = pipeline.stack().admin()) {
+            await().atMost(TIMEOUT)
+                    .untilAsserted(() -> assertThat(
+                                    AdminCalls.committedOffsets(admin, group).keySet())
+                            .noneMatch(partition -> partition.topic().equals(pipeline.destination("orders"))));
+        }
+    }
+
+    private static void assertRouterIsBarred(TestPipeline pipeline, Path release) {
+        ChildPart router = pipeline.startChild(PipelineStage.ROUTER, release);
+        assertThat(router.awaitExit()).isNotZero();
+        assertThat(router.console()).contains("upgrade-this-router-because-the-subscriptions-need-their-stream");
+    }
+
+    /** Creates the release's schema, and configures a subscription over three contexts, of which two have a route. */
+    private TestPipeline installRelease(Stack stack) throws IOException {
+        UnaryOperator<PipelineSettings> change = settings -> settings.route("orders.*")
+                .route("payments.*")
+                .subscription(BILLING, "orders.*", "payments.*", "refunds.*")
+                .with("subscriptions." + BILLING + ".on-dead-letter", "halt-key")
+                .with("router.routes.on-dead-letter", "halt-key")
+                .with("executor.handler-timeout", "4m")
+                .sessionTimeout(Duration.ofSeconds(6));
+        runReleaseDbVerb(
+                "migrate",
+                Files.writeString(
+                        directory.resolve("release.yml"),
+                        change.apply(PipelineSettings.of(stack, directory)).yaml()));
+        return TestPipeline.unmigrated(stack, change);
+    }
+
+    private static Optional<Enrollment> enrollment(TestPipeline pipeline) {
+        return new Enrollments(pipeline.config()).read(BILLING);
+    }
+
+    private static List<String> topicsOfCatchUp(TestPipeline pipeline) {
+        return enrollment(pipeline).flatMap(Enrollment::catchUp).flatMap(CatchUp::ranges).orElse(List.of()).stream()
+                .map(range -> range.partition().topic())
+                .toList();
+    }
+
+    private static CommandExecutor newSubscription(TestPipeline pipeline) {
+        TailraceConfig config = pipeline.config(settings -> settings.without("subscriptions")
+                .subscription(LEDGER, "orders.*", "payments.*", "refunds.*")
+                .with("subscriptions." + LEDGER + ".from", "earliest"));
+        return new CommandExecutor(
+                config,
+                Handlers.builder().add(new Ledger(LEDGER)).build(),
+                new SimpleMeterRegistry(),
+                Clock.systemUTC());
+    }
+
+    /** Records each event, whatever its job asks for. */
+    private record Ledger(String subscription) implements EventHandler {
+
+        @Override
+        public Result handle(EventContext event) throws SQLException {
+            SqlRunner.execute(event.connection(), """
+                    INSERT INTO app.effect (command_id, key, n, channel)
+                    SELECT id, ordering_key, (payload->>'n')::int, ? FROM tailrace.outbox WHERE id = ?""", subscription, event.id());
+            return Result.success();
         }
     }
 
