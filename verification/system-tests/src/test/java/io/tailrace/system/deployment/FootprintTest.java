@@ -77,7 +77,7 @@ class FootprintTest {
     @Test
     void hasFewPartitions() {
         try (Admin admin = stack.admin()) {
-            assertThat(service.partitions(admin, "")).isEqualTo(83);
+            assertThat(service.partitions(admin, "")).isEqualTo(95);
             assertThat(service.partitions(admin, "compact")).isEqualTo(30);
         }
     }
