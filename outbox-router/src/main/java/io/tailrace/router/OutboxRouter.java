@@ -143,7 +143,7 @@ public final class OutboxRouter implements Part {
     @Override
     public void start() {
         StreamsPropertiesValidator.requireValid(config.kafka());
-        RulesKeeper rules = new RulesKeeper(config, clock);
+        RulesKeeper rules = new RulesKeeper(config, clock, () -> state.health().state() == State.FAILED);
         state.start();
         rulesKeeper = rules;
         history.start(() -> startOrRetry(rules));

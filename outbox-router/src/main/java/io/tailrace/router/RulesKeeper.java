@@ -19,14 +19,18 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import org.apache.kafka.common.KafkaException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -60,6 +64,9 @@ final class RulesKeeper {
     private static final Duration RELOAD_TIMEOUT = Duration.ofSeconds(5);
     private static final Duration WITHDRAW_TIMEOUT = Duration.ofSeconds(2);
 
+    /** The entries of stopped routers tell after a reboot whose file has changed. */
+    private static final int KEPT_FILES = 100;
+
     private static final String REMEDY =
             ". Deploy the current file and contracts here, or complete the rollback on all routers";
 
@@ -85,6 +92,7 @@ final class RulesKeeper {
     private final TailraceConfig config;
     private final RecordedRules recorded;
     private final Clock clock;
+    private final BooleanSupplier hasFailed;
     private final ReloadableRoutes routes;
 
     private volatile Stated stated;
@@ -104,8 +112,12 @@ final class RulesKeeper {
     /** Since when each step has found no member of the group that confirms the record. */
     private @Nullable Instant unconfirmedSince;
 
-    /** @throws StartRefused if the routes are invalid */
-    RulesKeeper(TailraceConfig config, Clock clock) {
+    /**
+     * @param hasFailed whether the router has ended, as when a successor with its instance id has fenced it
+     * @throws StartRefused if the routes are invalid
+     */
+    RulesKeeper(TailraceConfig config, Clock clock, BooleanSupplier hasFailed) {
+        this.hasFailed = hasFailed;
         this.config = config;
         this.recorded = new RecordedRules(config);
         this.clock = clock;
@@ -186,7 +198,11 @@ final class RulesKeeper {
         Thread writer = Daemons.start("tailrace-router-withdraw", () -> {
             try {
                 synchronized (this) {
-                    recorded.writeFile(RouterGroupMembership.instanceIdPrefix(config), stated.rules(), Instant.EPOCH);
+                    String id = RouterGroupMembership.instanceIdPrefix(config);
+                    // The entry may be that of a successor with the same id.
+                    if (isDescribed(id, stated.rules(), recorded.read())) {
+                        recorded.writeFile(id, stated.rules(), clock.instant().minus(Duration.ofHours(1)));
+                    }
                 }
             } catch (KafkaException e) {
                 LOG.debug("Other routers take this one for running until its entry is old", e);
@@ -201,7 +217,7 @@ final class RulesKeeper {
     }
 
     private synchronized Duration step(Consumer<RouterRules> onChange, TopologySwitch topology, boolean isFirst) {
-        if (isWithdrawn) {
+        if (isWithdrawn || hasFailed.getAsBoolean()) {
             return INTERVAL;
         }
         Stated own = stated;
@@ -236,7 +252,7 @@ final class RulesKeeper {
             describe(id, own);
         }
         Entries entries = recorded.read();
-        if (!entries.files().containsKey(id)) {
+        if (!isDescribed(id, own, entries)) {
             describe(id, own);
         }
         if (entries.current().isEmpty()) {
@@ -252,7 +268,7 @@ final class RulesKeeper {
         Support support = Support.MEMBER;
         if (!own.digest().equals(current.digest())) {
             Set<String> members = RouterGroupMembership.routers(config);
-            support = supportOf(current, entries, members);
+            support = supportOf(current, entries, members, id);
             boolean isAbandoned =
                     countAbsence(support != Support.MEMBER && current.digest().equals(lastRecord.digest()))
                             && (role == Role.STANDBY || members.contains(id));
@@ -262,7 +278,7 @@ final class RulesKeeper {
                     isFresh && (own.isNewAfter(current, entries.known()) || (isChanged && support == Support.NONE));
             if (!isOtherService(own, current) && (isDeployed || isAbandoned)) {
                 describe(id, own);
-                recorded.write(own);
+                recorded.write(own.withSourcesOf(current));
                 current = recorded.read().current().orElse(own);
                 support = Support.JOINING;
             }
@@ -276,8 +292,16 @@ final class RulesKeeper {
         follow(current, own, support);
     }
 
-    private Support supportOf(RouterRules current, Entries entries, Set<String> members) {
+    private static boolean isDescribed(String id, RouterRules own, Entries entries) {
+        return Optional.ofNullable(entries.files().get(id))
+                .map(RouterFile::digest)
+                .equals(Optional.of(own.digest()));
+    }
+
+    /** @param id its entry may be that of another process, which was refused for having the same id */
+    private Support supportOf(RouterRules current, Entries entries, Set<String> members, String id) {
         Map<String, RouterFile> confirming = new HashMap<>(entries.files());
+        confirming.remove(id);
         confirming.values().removeIf(file -> !file.digest().equals(current.digest()));
         if (!Collections.disjoint(confirming.keySet(), members)) {
             return Support.MEMBER;
@@ -304,11 +328,10 @@ final class RulesKeeper {
                             ? ""
                             : "this router follows the routes that another router has recorded, and not those of its file"
                                     + REMEDY);
-        } else if (support == Support.MEMBER || (support == Support.JOINING && role != Role.ROUTING)) {
+        } else if (support == Support.MEMBER || role != Role.ROUTING) {
             role = Role.STANDBY;
             setRemark("this router takes no partitions, because " + obstacle.get() + REMEDY);
         } else {
-            route(role == Role.ROUTING ? inEffect : own);
             setRemark("this router keeps the partitions only until another can take them, because " + obstacle.get()
                     + REMEDY);
         }
@@ -351,16 +374,20 @@ final class RulesKeeper {
             throw new StartRefused(("The routers of the namespace %s follow the routes and contracts of a file with the"
                             + " sources %s. This file has other rules and the sources %s, so it seems to belong to"
                             + " another service. Give that service a namespace of its own. If the sources belong"
-                            + " together, or one replaces the other, list all of them under sources in this file.")
+                            + " together, or one replaces the other, start this router once with unchanged routes and"
+                            + " contracts, or list all sources in its file.")
                     .formatted(config.namespace(), current.sources(), own.sources()));
         }
     }
 
     /** Instance ids may be new at each start. A standby writes its entry again. */
     private void deleteFilesOfStoppedRouters(Entries entries) {
-        Map<String, RouterFile> old = new HashMap<>(entries.files());
-        old.values().removeIf(file -> isRecent(file.writtenAt()));
-        Set<String> stopped = old.keySet();
+        Set<String> stopped = entries.files().entrySet().stream()
+                .sorted(Map.Entry.comparingByValue(
+                        Comparator.comparing(RouterFile::writtenAt).reversed()))
+                .skip(KEPT_FILES)
+                .map(Map.Entry::getKey)
+                .collect(Collectors.toCollection(HashSet::new));
         if (!stopped.isEmpty()) {
             stopped.removeAll(RouterGroupMembership.routers(config));
             recorded.deleteFiles(stopped);

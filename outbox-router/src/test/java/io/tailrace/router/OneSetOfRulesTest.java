@@ -134,6 +134,11 @@ class OneSetOfRulesTest {
         stop("a");
         start("a", "v2", "billing");
         assertRoutesTo("v2");
+
+        // The routers of one file may each serve another of its sources.
+        start("b", "v1", "shop");
+        awaitReady();
+        assertRoutesTo("v2");
     }
 
     private void start(String id, String file) {
