@@ -66,14 +66,14 @@ class EnrollmentTextTest {
                     .limit(random.nextInt(3))
                     .toList();
             CatchUp catchUp = new CatchUp(
-                    CatchUp.Origin.values()[random.nextInt(CatchUp.Origin.values().length)],
+                    any(List.of(CatchUp.Origin.values()), random),
                     some(random),
                     "-id_",
                     random.longs(1 + random.nextInt(12), 0, 1L << 48).boxed().toList(),
                     Optional.of(ranges).filter(any -> random.nextBoolean()));
             Enrollment enrollment = new Enrollment(
                     "billing",
-                    OnDeadLetter.values()[random.nextInt(OnDeadLetter.values().length)],
+                    any(List.of(OnDeadLetter.values()), random),
                     spans,
                     some(random),
                     random.nextBoolean(),
@@ -81,6 +81,10 @@ class EnrollmentTextTest {
 
             assertThat(EnrollmentText.parse(EnrollmentText.format(enrollment))).isEqualTo(enrollment);
         }
+    }
+
+    private static <T> T any(List<T> values, Random random) {
+        return values.get(random.nextInt(values.size()));
     }
 
     private static List<String> some(Random random) {
