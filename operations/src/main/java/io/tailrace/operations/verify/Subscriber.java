@@ -53,10 +53,6 @@ record Subscriber(SubscriptionConfig config, Optional<Enrollment> enrollment) {
         List<Fact> event = facts.stream()
                 .filter(fact -> fact.channel().equals(Topics.EVENTS))
                 .toList();
-        // The rows of moved tables go only to their own topics.
-        if (Fact.first(event, Kind.RAW_MOVED).isPresent()) {
-            return addressed.toList();
-        }
         boolean hasPassed = knowsWithheld && event.stream().noneMatch(fact -> WITHHELD.contains(fact.kind()));
         Stream<Fact> others = Stream.concat(
                 Fact.select(event, Kind.AUDIT).stream(), event.stream().filter(fact -> hasPassed && fact.isRaw()));

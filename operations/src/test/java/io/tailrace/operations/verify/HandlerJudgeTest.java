@@ -6,7 +6,6 @@ import static io.tailrace.contract.name.Topics.COMMANDS;
 import static io.tailrace.operations.verify.Facts.BEFORE_WINDOW;
 import static io.tailrace.operations.verify.Facts.BILLING;
 import static io.tailrace.operations.verify.Facts.IN_WINDOW;
-import static io.tailrace.operations.verify.Facts.LEGACY;
 import static io.tailrace.operations.verify.Facts.OFFSET;
 import static io.tailrace.operations.verify.Facts.RAW_COMMANDS;
 import static io.tailrace.operations.verify.Facts.RAW_EVENTS;
@@ -27,6 +26,7 @@ import static io.tailrace.operations.verify.Facts.stored;
 import static io.tailrace.operations.verify.Facts.tombstone;
 import static io.tailrace.operations.verify.Facts.unread;
 
+import io.tailrace.contract.header.VerbatimHeaders;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.operations.verify.Fact.Kind;
 import io.tailrace.operations.verify.HandledRow.Wait;
@@ -123,7 +123,7 @@ class HandlerJudgeTest {
             event("refused by the router", raw(), deadLetter()).isNotJudged(),
             event("refused, and discarded", raw(), tombstone(), discard()).isNotJudged(),
             event("perhaps refused", raw()).withUnreadableTopicOf(Topics.EVENTS).isNotJudged(),
-            event("of a moved table", raw(Kind.RAW_MOVED), audit(LEGACY)).isNotJudged(),
+            event("of a moved table", raw(Kind.RAW_MOVED).named(VerbatimHeaders.EVENT_NAME)).isNotJudged(),
             event("not yet read", raw(), audit(SALES), addressed()).withSubscriptionAt(OFFSET).is("waiting"),
             event("the same, and its destination is gone", audit(SALES), addressed()).withoutTopic(SALES).withSubscriptionAt(OFFSET).is("waiting"),
             event("in a partition without an offset", addressed()).withoutOffsets().is("waiting"),
