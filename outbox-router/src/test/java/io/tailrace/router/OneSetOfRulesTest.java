@@ -19,6 +19,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -63,7 +64,7 @@ class OneSetOfRulesTest {
         start("a", "v1");
         awaitReady();
         assertRoutesTo("v3");
-        assertThat(routers.get("a").health().detail()).contains("not those of its file");
+        assertThat(router("a").health().detail()).contains("not those of its file");
 
         reload("b", "v1");
         await().atMost(TIMEOUT).until(() -> !isOverruled());
@@ -114,8 +115,7 @@ class OneSetOfRulesTest {
         assertRoutesTo("v2");
 
         stop("b");
-        await().atMost(TIMEOUT.multipliedBy(2))
-                .until(() -> routers.get("a").health().isReady() && !isOverruled());
+        await().atMost(TIMEOUT.multipliedBy(2)).until(() -> router("a").health().isReady() && !isOverruled());
         assertRoutesTo("v1");
     }
 
@@ -152,11 +152,16 @@ class OneSetOfRulesTest {
     }
 
     private void reload(String id, String file) {
-        routers.get(id).reload(config(id, file, "shop").router());
+        router(id).reload(config(id, file, "shop").router());
     }
 
     private void stop(String id) {
-        routers.remove(id).close();
+        router(id).close();
+        routers.remove(id);
+    }
+
+    private OutboxRouter router(String id) {
+        return Objects.requireNonNull(routers.get(id));
     }
 
     private void awaitReady() {
