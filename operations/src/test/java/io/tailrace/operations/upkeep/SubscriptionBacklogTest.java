@@ -44,7 +44,7 @@ import org.junit.jupiter.api.Test;
 @RealParts
 class SubscriptionBacklogTest {
     private static final String BILLING = "billing";
-    private static final Instant OLD = Instant.now().minus(Duration.ofDays(30));
+    private final Instant longAgo = Instant.now().minus(Duration.ofDays(30));
 
     private TailraceConfig config;
     private Admin admin;
@@ -176,7 +176,7 @@ class SubscriptionBacklogTest {
                 .put(HeaderName.CE_ID, id(n))
                 .put(HeaderName.CE_TYPE, name)
                 .put(HeaderName.CE_SOURCE, config.ceSource())
-                .put(HeaderName.CE_TIME, OLD.toString())
+                .put(HeaderName.CE_TIME, longAgo.toString())
                 .put(HeaderName.ADDRESSES, addresses)
                 .build();
         try (var producer = KafkaClients.producer(ClientSettings.producer(config.kafka()))) {

@@ -8,7 +8,6 @@ import io.tailrace.system.fixture.PipelineSettings;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import java.sql.SQLException;
-import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -23,9 +22,6 @@ class EndedPatternTest {
     private static final String KEPT = "sales.placed";
     private static final String REMOVED = "sales.shipped";
     private static final String CANCEL = "commands cancel --channel billing --name " + REMOVED;
-
-    private static final UnaryOperator<PipelineSettings> WITH_BILLING =
-            settings -> settings.subscription("billing", KEPT);
 
     private SubscribedShop shop;
 
@@ -49,7 +45,8 @@ class EndedPatternTest {
 
     @Test
     void oneCallGivesThemUp() throws Exception {
-        assertThat(shop.parts.run(WITH_BILLING, "status -o json", 0)).contains("tailrace " + CANCEL);
+        assertThat(shop.parts.run(EndedPatternTest::withBilling, "status -o json", 0))
+                .contains("tailrace " + CANCEL);
         assertThat(shop.parts.run("commands cancel --name " + REMOVED, 2)).contains("together with --channel");
         assertThat(shop.parts.run(CANCEL + " --dry-run").lines().filter(line -> line.contains("would-be-ok")))
                 .hasSize(2 * KEYS);
@@ -59,8 +56,10 @@ class EndedPatternTest {
         shop.awaitHandled(2, 4);
         shop.awaitWaiting(0);
         assertThat(shop.parts.run(CANCEL)).contains("no pending row has that name");
-        assertThat(shop.parts.run(WITH_BILLING, "status -o json", 0)).doesNotContain("has no handler");
-        assertThat(shop.parts.run(WITH_BILLING, "verify --since 1h", 0)).contains("Clean");
+        assertThat(shop.parts.run(EndedPatternTest::withBilling, "status -o json", 0))
+                .doesNotContain("has no handler");
+        assertThat(shop.parts.run(EndedPatternTest::withBilling, "verify --since 1h", 0))
+                .contains("Clean");
         // The alert follows the pause, which is deleted once it is a minute old and has no rows.
         shop.stack.execute("UPDATE tailrace.pause SET since = since - interval '1 minute'");
         await().atMost(TIMEOUT).until(() -> shop.app.queryLong("SELECT count(*) FROM tailrace.pause") == 0);
@@ -71,5 +70,9 @@ class EndedPatternTest {
         shop.deploy(KEPT, REMOVED);
 
         shop.awaitHandled(1, 2, 3, 4);
+    }
+
+    private static PipelineSettings withBilling(PipelineSettings settings) {
+        return settings.subscription("billing", KEPT);
     }
 }
