@@ -51,6 +51,12 @@ public final class DeclaredPatterns {
         if (isDue && !known.equals(declaring(known))) {
             next = lock.change(known, (current, now) -> declaring(current));
             latestIsAwaySince = null;
+            if (!next.openPatterns().equals(known.openPatterns())) {
+                LOG.info(
+                        "A subscription has new patterns, which begin with the next event: subscription={} patterns={}",
+                        subscription.name(),
+                        next.openPatterns());
+            }
         }
         hasDeclared = true;
         return next;

@@ -12,6 +12,7 @@ import io.tailrace.contract.SafeText;
 import io.tailrace.contract.config.Durations;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.operations.OperatorDatabase;
 import io.tailrace.operations.upkeep.CommandPurge;
 import io.tailrace.operations.work.Cancellation;
 import io.tailrace.operations.work.RowActions;
@@ -158,8 +159,11 @@ public final class CommandsVerbs extends Verb.Group {
             })
     static final class CancelVerb extends AnyChannelVerb {
 
+        /** As texts, because picocli takes an optional value that it cannot convert for a surplus one. */
         @Parameters(paramLabel = "<id>", arity = "0..*", description = "The row ids.")
-        private List<UUID> ids = new ArrayList<>();
+        private List<String> idTexts = new ArrayList<>();
+
+        private List<UUID> ids = List.of();
 
         @Option(
                 names = "--name",
@@ -173,6 +177,11 @@ public final class CommandsVerbs extends Verb.Group {
 
         @Override
         public Integer call() {
+            ids = idTexts.stream()
+                    .map(text -> OperatorDatabase.parseUuid(text)
+                            .orElseThrow(
+                                    () -> new UsageError("'%s' is not a row id (a UUID)".formatted(SafeText.of(text)))))
+                    .toList();
             if (name == null
                     ? ids.isEmpty()
                     : (!ids.isEmpty() || chosenChannel().isEmpty())) {
