@@ -83,6 +83,7 @@ public final class SubscriptionsVerbs extends Verb.Group {
                             .with("outcome", dryRun ? "would-forget" : "forgotten"),
                     "Unhandled events",
                     found.names());
+            err().println("its unread events are given up too, and are not counted here; tailrace status shows those");
             err().println(
                             dryRun
                                     ? "nothing was written"
