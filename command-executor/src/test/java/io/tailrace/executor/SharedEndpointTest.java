@@ -45,7 +45,7 @@ class SharedEndpointTest {
                     exchange.sendResponseHeaders(204, -1);
                 });
                 ExecutorFixture shop = ExecutorFixture.open(stack)) {
-            String topic = stack.createTopic("events.shop", 1);
+            String topic = shop.createStream();
             shop.executor(config(shop, application), meters, Handlers.of(EffectHandlers.succeeding("ship")));
             for (int i = 0; i < ROWS; i++) {
                 shop.sendDue("jobs.n" + i % 3, null);
@@ -75,7 +75,7 @@ class SharedEndpointTest {
     void successTakesThreeRoundTripsAndCreatesNoMultiXact(Stack stack) throws Exception {
         try (StubHttpServer application = new StubHttpServer(number -> StubHttpServer.status(204));
                 ExecutorFixture shop = ExecutorFixture.open(stack)) {
-            String topic = stack.createTopic("events.shop", 1);
+            String topic = shop.createStream();
             int before = CountingSockets.ROUND_TRIPS_OF_WORKERS.get();
             long multiXacts = shop.count("SELECT mxid_age('1')");
             CommandExecutor executor = shop.executor(counting(config(shop, application)), meters, Handlers.of());
@@ -119,7 +119,7 @@ class SharedEndpointTest {
         Stack stack = shop.stack;
         Map<String, String> jobs = Map.of("url", application.url(), "allow-private", "true", "timeout", "10m");
         Map<String, String> events =
-                Map.of("url", application.url() + "&for=crm", "allow-private", "true", "timeout", "10m");
+                Map.of("url", application.url() + "&for=billing", "allow-private", "true", "timeout", "10m");
         return ConfigReader.readOrThrow(Map.of(
                 "namespace", stack.namespace(),
                 "source",
@@ -136,6 +136,6 @@ class SharedEndpointTest {
                 "topics", Map.of("partitions", "2", "raw-retention", "14d"),
                 "executor", Map.of("webhooks", Map.of("jobs.*", jobs), "stop-timeout", "1s"),
                 "subscriptions",
-                        Map.of("crm", Map.of("events", List.of("shop.*"), "from", "earliest", "webhook", events))));
+                        Map.of("billing", Map.of("events", List.of("shop.*"), "from", "earliest", "webhook", events))));
     }
 }
