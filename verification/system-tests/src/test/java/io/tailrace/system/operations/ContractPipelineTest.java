@@ -169,7 +169,7 @@ class ContractPipelineTest {
     }
 
     @Test
-    void encodedEventThatTheRawTopicLacksReachesItsHandlerFromTheOutbox(Stack stack, @TempDir Path contracts)
+    void handlerGetsTheInsertedPayloadOfAnEncodedEventWithoutTheRawTopic(Stack stack, @TempDir Path contracts)
             throws Exception {
         RegistryServer registry = RegistryServer.shared();
         writeJsonSchema(contracts, 10);
@@ -185,6 +185,8 @@ class ContractPipelineTest {
                                         "topics", List.of(stack.namespace() + ".events.*"))))) {
             publish(shop);
             shop.parts.start(PipelineStage.ROUTER, PipelineStage.ENGINE);
+            shop.startExecutor();
+            shop.stopExecutor();
             shop.app.insertEvent(SOLD, "k", 7);
             shop.awaitRecords(shop.sales, 1);
             shop.deleteRecords(shop.parts.topics().rawEvents());
