@@ -5,7 +5,7 @@ import {PASSWORD} from './stack.js';
 export {expect};
 
 export const test = base.extend({
-  /** Opens a tab in a new browser profile, logged in as the given user. */
+  /** Opens a tab in a new browser profile, logged in as the given user, or by the token in the option `baseURL`. */
   async browse({browser}, use) {
     const contexts = [];
     const problems = [];
@@ -20,6 +20,7 @@ export const test = base.extend({
         const isPageStatus = message.text().startsWith('Failed to load resource') && !/\.\w+$/.test(new URL(message.location().url).pathname);
         if (message.type() === 'error' && !isPageStatus) problems.push(message.text());
       });
+      if (options.baseURL) await context.request.get(options.baseURL, {maxRedirects: 0});
       return context.newPage();
     });
     await Promise.all(contexts.map((context) => context.close()));

@@ -12,7 +12,7 @@ test.afterAll(() => night?.stop());
 
 async function home(browse, options) {
   const page = await browse(undefined, {baseURL: night.url, ...options});
-  await open(page, '');
+  await open(page, './');
   return page;
 }
 

@@ -29,6 +29,7 @@ import io.tailrace.schema.Ownership;
 import io.tailrace.schema.Schema;
 import io.tailrace.schema.SchemaUpdate;
 import io.tailrace.schema.Scope;
+import io.tailrace.testkit.ConsoleBrowser;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import io.tailrace.testkit.TcpProxy;
@@ -231,7 +232,7 @@ class DeclaredSubscriptionTest {
     }
 
     private static String page(RunningConsole console, String path) throws Exception {
-        return ConsoleVerbsTest.get(console.url() + path, "").body();
+        return ConsoleBrowser.open(console.url()).get("/" + path).body();
     }
 
     private static void publish(Stack stack, String name) throws SQLException {

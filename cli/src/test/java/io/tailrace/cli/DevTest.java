@@ -13,11 +13,13 @@ import io.tailrace.postgres.SessionPurpose;
 import io.tailrace.postgres.Sessions;
 import io.tailrace.runtime.config.ConfigFile;
 import io.tailrace.testkit.ChildJvm;
+import io.tailrace.testkit.ConsoleBrowser;
 import io.tailrace.testkit.TopicReader;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
@@ -47,6 +49,7 @@ class DevTest {
 
     @Test
     void verbsWorkAndDataSurvivesRestart() throws Exception {
+        ConsoleBrowser browser;
         try (ChildJvm dev = startDev()) {
             dev.awaitLine("Ctrl-C stops it.", START_TIMEOUT);
             insert("sales.order-placed", "{\"n\": 1}");
@@ -57,9 +60,8 @@ class DevTest {
             String deadLetterId = awaitDeadLetter("too-large");
             assertUnfixedReplayFailsAgain(deadLetterId);
             assertListOutput();
-            assertThat(ConsoleVerbsTest.get(dev.awaitLine("Console     http", TIMEOUT), "")
-                            .statusCode())
-                    .isEqualTo(200);
+            browser = ConsoleBrowser.open(dev.awaitLine("Console     http", TIMEOUT));
+            assertThat(browser.get("/").statusCode()).isEqualTo(200);
             execute(ReleasedJson.ROWS);
             new ReleasedJson(data.resolve("tailrace.yml")).assertCompatible(deadLetterId);
             dev.terminate();
@@ -70,9 +72,20 @@ class DevTest {
             insert("sales.order-placed", "{\"n\": 3}");
             TopicReader.on(config().kafka().bootstrapServers()).awaitCount(2, TIMEOUT, "dev.events.sales");
             assertThat(awaitDeadLetter("name-invalid")).isNotEmpty();
+            assertStillLoggedIn(browser, dev);
             dev.terminate();
             dev.awaitExit(STOP_TIMEOUT);
         }
+    }
+
+    private void assertStillLoggedIn(ConsoleBrowser browser, ChildJvm dev) throws Exception {
+        Path file = data.resolve("console-address");
+        assertThat(Files.getPosixFilePermissions(file)).isEqualTo(PosixFilePermissions.fromString("rw-------"));
+        String address = Files.readString(file).strip();
+        assertThat(dev.output()).filteredOn(line -> line.contains("token=")).containsExactly("Console     " + address);
+        String bookmark = address.substring(0, address.indexOf('?'));
+        assertThat(browser.get(bookmark).statusCode()).isEqualTo(200);
+        assertThat(ConsoleBrowser.open(bookmark).get("/").statusCode()).isEqualTo(403);
     }
 
     @Test

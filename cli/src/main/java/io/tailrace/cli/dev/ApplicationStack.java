@@ -43,7 +43,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The argument is the data directory; without one, the data is temporary. The application writes its settings to
  * standard input as one line of JSON. When all runs, this process prints {@code ready}, the ports of PostgreSQL and Kafka,
- * and the console's URL. It stops at the end of its input, which also comes when the application is killed.
+ * and the console's URL with its token. It stops at the end of its input, which also comes when the application is killed.
  */
 public final class ApplicationStack {
 
@@ -90,7 +90,7 @@ public final class ApplicationStack {
         HandlerJars jars = checks.verify(parts, true);
         TailraceConfig config = checks.config();
         try (LocalServers stack = LocalServers.start(data, config, broker(config), shutdown);
-                RunningConsole console = RunningConsole.startForDevelopment(config)) {
+                RunningConsole console = RunningConsole.startForDevelopment(config, data)) {
             stack.requireMigrated();
             new PipelineTopics(config).createMissing();
             String ready = "ready %d %d %s"

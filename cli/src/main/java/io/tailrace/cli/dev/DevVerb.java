@@ -104,7 +104,7 @@ public final class DevVerb extends Verb {
             MonitoringServer.requireFreePort(config.http());
             TailraceService service = new TailraceService(config, parts, jars, ConfigOption.of(yaml));
             try (LocalServers stack = startServers(data, yaml, config, shutdown);
-                    RunningConsole console = RunningConsole.startForDevelopment(config)) {
+                    RunningConsole console = RunningConsole.startForDevelopment(config, data)) {
                 PrintWriter err = err();
                 int exitCode;
                 try {

@@ -53,6 +53,12 @@ public final class OfflineStartChecks {
         return config;
     }
 
+    /** Adds the check that only {@code run} needs, because {@code dev} can print a token for its console. */
+    public OfflineStartChecks forRun() {
+        run(() -> RunningConsole.requireUsers(config));
+        return this;
+    }
+
     /**
      * Checks that the given parts could start.
      *

@@ -99,6 +99,16 @@ final class Terminal implements AutoCloseable {
         return job;
     }
 
+    /** Returns the first line with this beginning that the oldest command has printed, which runs the servers. */
+    String printedLine(String start) throws IOException {
+        return jobs.get(0)
+                .output()
+                .lines()
+                .filter(line -> line.startsWith(start))
+                .findFirst()
+                .orElseThrow();
+    }
+
     /** Stops the newest command first, because the oldest runs the servers. */
     @Override
     public void close() throws InterruptedException {

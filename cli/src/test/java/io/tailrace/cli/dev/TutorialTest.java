@@ -9,18 +9,16 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import io.tailrace.cli.dev.Terminal.Job;
 import io.tailrace.cli.options.ConfigOption;
 import io.tailrace.embedded.LocalPorts;
+import io.tailrace.testkit.ConsoleBrowser;
 import io.tailrace.testkit.Repository;
 import io.tailrace.testkit.ShownOutput;
 import java.io.IOException;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.awaitility.core.ConditionFactory;
@@ -42,7 +40,7 @@ class TutorialTest {
             "```sh\n(?<exports>(?:export .*\n)+)```",
             "```sh\n(?<command>[^`]*)```\n\n```text\n(?<output>(?s:.*?\n))```",
             "```sh\n(?<silent>[^`]*)```",
-            "<(?<address>http://[^>]+)>(?<paragraph>(?s:.*?))\n\n"));
+            "(?:Open the console's address|<(?<address>http://[^>]+)>)(?<paragraph>(?s:.*?))\n\n"));
 
     /** The rest of the page needs only the variables of the first step. */
     private static final String WITHOUT_JAVA = "\n## Without Java\n";
@@ -107,6 +105,7 @@ class TutorialTest {
         assertThat(STEP.matcher(page).replaceAll(""))
                 .as("the page without the steps that this test follows")
                 .doesNotContain("```");
+        ConsoleBrowser browser = null;
         for (Matcher step = STEP.matcher(page); step.find(); ) {
             if (step.group("file") != null) {
                 Files.writeString(folder.resolve(step.group("file")), step.group("source"), CREATE, APPEND);
@@ -119,8 +118,11 @@ class TutorialTest {
                 for (String line : step.group("silent").lines().toList()) {
                     runToEnd(terminal.start(line), new ShownOutput(""));
                 }
+            } else if (step.group("address") == null) {
+                browser = ConsoleBrowser.open(terminal.printedLine("Console     "));
+                visit(browser, "/", step.group("paragraph"));
             } else {
-                visit(step.group("address"), step.group("paragraph"));
+                visit(Objects.requireNonNull(browser), step.group("address"), step.group("paragraph"));
             }
         }
     }
@@ -181,17 +183,12 @@ class TutorialTest {
     }
 
     /** Expects the console's page to have each phrase that the paragraph prints in bold. */
-    private static void visit(String address, String paragraph) {
+    private static void visit(ConsoleBrowser browser, String address, String paragraph) {
         List<String> phrases = BOLD.matcher(paragraph)
                 .results()
                 .map(bold -> bold.group(1).replace('\n', ' '))
                 .toList();
-        HttpClient browser = HttpClient.newHttpClient();
-        HttpRequest request = HttpRequest.newBuilder(URI.create(address)).build();
-        patiently()
-                .untilAsserted(() -> assertThat(browser.send(request, HttpResponse.BodyHandlers.ofString())
-                                .body())
-                        .contains(phrases));
+        patiently().untilAsserted(() -> assertThat(browser.get(address).body()).contains(phrases));
     }
 
     private static ConditionFactory patiently() {

@@ -18,47 +18,41 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.regex.Pattern;
 
-/** Serves a console on its own port. Without users it answers only the local machine; with users it asks for a login. */
+/** Serves a console on its own port. Every request needs a login: the password of a user or, without users, a token. */
 public final class ConsoleServer implements AutoCloseable {
 
     private static final int THREADS = 16;
     private static final int MAX_FORM_BYTES = 64 << 10;
-    private static final Pattern LOCAL_HOST =
-            Pattern.compile("(?i)(localhost|127(\\.\\d{1,3}){3}|\\[(::|(0:){7})1])(:\\d+)?");
-    private static final Pattern PROXY_HEADER = Pattern.compile(
-            "via|forwarded|x-forwarded-.*|x-real-ip|x-original-.*|x-envoy-.*|.*-(client|connecting)-ip");
 
     private final Console console;
     private final HttpServer server;
     private final Map<String, String> users;
+    private final LoginToken token;
     private final ExecutorService threads =
             Executors.newFixedThreadPool(THREADS, task -> Daemons.thread("tailrace-console", task));
 
-    private ConsoleServer(Console console, HttpServer server, Map<String, String> users) {
+    private ConsoleServer(Console console, HttpServer server, Map<String, String> users, LoginToken token) {
         this.console = console;
         this.server = server;
         this.users = Map.copyOf(users);
+        this.token = token;
     }
 
     /**
      * @param console closed by the caller, after this server
      * @param users passwords by name
-     * @throws StartRefused if the address cannot be bound, or is not local and there are no users
+     * @param token the login if there are no users
+     * @throws StartRefused if the address cannot be bound
      */
-    public static ConsoleServer start(Console console, InetSocketAddress address, Map<String, String> users) {
-        if (users.isEmpty() && !address.isUnresolved() && !address.getAddress().isLoopbackAddress()) {
-            throw new StartRefused(
-                    "console.host: other machines can reach %s, so the console needs a login; set console.users"
-                            .formatted(address.getHostString()));
-        }
+    public static ConsoleServer start(
+            Console console, InetSocketAddress address, Map<String, String> users, LoginToken token) {
         // The JDK reads these before it creates its first server. By default, an incomplete request keeps its thread.
         System.getProperties().putIfAbsent("sun.net.httpserver.maxReqTime", "10");
         System.getProperties().putIfAbsent("sun.net.httpserver.maxRspTime", "120");
         System.getProperties().putIfAbsent("sun.net.httpserver.nodelay", "true");
         try {
-            ConsoleServer started = new ConsoleServer(console, HttpServer.create(address, 0), users);
+            ConsoleServer started = new ConsoleServer(console, HttpServer.create(address, 0), users, token);
             started.server.setExecutor(started.threads);
             started.server.createContext("/", started::serve);
             started.server.start();
@@ -97,8 +91,10 @@ public final class ConsoleServer implements AutoCloseable {
         Map<String, String> headers = new HashMap<>();
         exchange.getRequestHeaders()
                 .forEach((name, values) -> headers.put(name.toLowerCase(Locale.ROOT), String.join("; ", values)));
-        if (users.isEmpty() && !isLocal(exchange.getProtocol(), headers)) {
-            return Response.text(403, "Open the console as localhost and without a proxy, or set console.users.");
+        Optional<Response> intercepted =
+                users.isEmpty() ? token.intercept(exchange.getRequestURI(), headers) : Optional.empty();
+        if (intercepted.isPresent()) {
+            return intercepted.get();
         }
         Optional<String> user =
                 users.isEmpty() ? Optional.of("local console") : login(headers.getOrDefault("authorization", ""));
@@ -120,16 +116,6 @@ public final class ConsoleServer implements AutoCloseable {
         } catch (BadRequestException e) {
             return Response.text(400, String.valueOf(e.getMessage()));
         }
-    }
-
-    /**
-     * A foreign site can make its own name resolve to this machine, so the name in the request counts. No browser speaks
-     * HTTP/1.0, but a bare {@code proxy_pass} of nginx may, and leaves no other trace.
-     */
-    private static boolean isLocal(String protocol, Map<String, String> headers) {
-        return LOCAL_HOST.matcher(headers.getOrDefault("host", "")).matches()
-                && !protocol.equalsIgnoreCase("HTTP/1.0")
-                && headers.keySet().stream().noneMatch(PROXY_HEADER.asMatchPredicate());
     }
 
     private Optional<String> login(String authorization) {

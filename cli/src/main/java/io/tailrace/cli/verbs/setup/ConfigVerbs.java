@@ -70,7 +70,7 @@ public final class ConfigVerbs extends Verb.Group {
         public Integer call() {
             Path file = config.file();
             try {
-                OfflineStartChecks checks = new OfflineStartChecks(file);
+                OfflineStartChecks checks = new OfflineStartChecks(file).forRun();
                 TailraceConfig loadedConfig = checks.config();
                 HandlerJars jars = checks.verify(TailraceService.parseParts(parts), !fileOnly);
                 List<String> warnings = new ArrayList<>(jars.warnings());

@@ -14,7 +14,10 @@ import picocli.CommandLine.Mixin;
  */
 @Command(
         name = "console",
-        description = "Serve the web console, until Ctrl-C or SIGTERM.",
+        description = {
+            "Serve the web console, until Ctrl-C or SIGTERM.",
+            "Without console.users, the printed address has a random token that logs you in."
+        },
         footer = "  tailrace console --config tailrace.yml")
 public final class ConsoleVerb extends Verb {
     @Mixin

@@ -45,6 +45,7 @@ public final class RunVerb extends Verb {
             HandlerJars handlers =
                     partTypes.contains(PartType.EXECUTOR) ? HandlerJars.fromClassPath() : HandlerJars.NONE;
             TailraceConfig settings = config.read();
+            RunningConsole.requireUsers(settings);
             RunningConsole.requireOwnPort(settings);
             try (RunningConsole console = settings.console().enabled() ? RunningConsole.start(settings) : null) {
                 return new TailraceService(settings, partTypes, handlers, config).run(shutdown, err(), () -> {});

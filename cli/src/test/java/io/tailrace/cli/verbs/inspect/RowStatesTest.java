@@ -10,12 +10,9 @@ import io.tailrace.cli.runtime.RunningConsole;
 import io.tailrace.embedded.harness.ConfigTree;
 import io.tailrace.operations.RowState;
 import io.tailrace.runtime.config.ConfigFile;
+import io.tailrace.testkit.ConsoleBrowser;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.Statement;
@@ -118,15 +115,11 @@ class RowStatesTest {
         }
     }
 
-    private static void awaitPage(RunningConsole console, String path, String pattern) {
-        HttpClient client = HttpClient.newHttpClient();
-        HttpRequest request =
-                HttpRequest.newBuilder(URI.create(console.url() + path)).build();
+    private static void awaitPage(RunningConsole console, String path, String pattern) throws Exception {
+        ConsoleBrowser browser = ConsoleBrowser.open(console.url());
         await().atMost(Duration.ofMinutes(2))
                 .pollDelay(Duration.ZERO)
-                .untilAsserted(() -> assertThat(client.send(request, HttpResponse.BodyHandlers.ofString())
-                                .body())
-                        .containsPattern(pattern));
+                .untilAsserted(() -> assertThat(browser.get("/" + path).body()).containsPattern(pattern));
     }
 
     private JsonNode json(String command) throws Exception {

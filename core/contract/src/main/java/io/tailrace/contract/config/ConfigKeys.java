@@ -777,7 +777,8 @@ public final class ConfigKeys {
             "console.enabled",
             ValueType.BOOLEAN,
             false,
-            "Whether `tailrace run` serves the console too. `tailrace console` serves it in any case.");
+            "Whether `tailrace run` serves the console too, which requires `console.users`. `tailrace console` serves"
+                    + " it in any case.");
     static final ConfigKey<String> CONSOLE_HOST = key(
             "console.host",
             AddressParser.LISTEN_HOST,

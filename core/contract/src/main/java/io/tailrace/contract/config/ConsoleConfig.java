@@ -7,7 +7,7 @@ import java.util.Map;
  *
  * @param enabled whether {@code tailrace run} serves the console
  * @param port listen port; 0 selects a free port
- * @param users passwords by user name; required unless the host is a loopback address
+ * @param users passwords by user name; without any, the host must be a loopback address, and the login is a token
  */
 public record ConsoleConfig(
         boolean enabled, String host, int port, boolean readOnly, boolean showPayloads, Map<String, Secret> users) {
@@ -30,7 +30,7 @@ public record ConsoleConfig(
         });
         if (!isLoopback(host) && users.isEmpty()) {
             throw new IllegalArgumentException(
-                    "a console on a host other than a loopback address needs a login; add console.users, or set console.host to 127.0.0.1");
+                    "a console on a host other than a loopback address needs users; add console.users, or set console.host to 127.0.0.1");
         }
     }
 

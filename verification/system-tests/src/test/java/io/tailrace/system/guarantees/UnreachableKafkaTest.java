@@ -68,6 +68,7 @@ public class UnreachableKafkaTest {
             // The partition count then has to be fitted to the cluster, too.
             pipeline.configure(settings -> settings.without("topics.partitions")
                     .with("console.enabled", "true")
+                    .with("console.users.operator", "password")
                     .with("console.port", "0"));
             ChildPart parts = start(pipeline);
             awaitAllName(parts, UNRESOLVED);

@@ -20,11 +20,10 @@ import io.tailrace.operations.TimeIds;
 import io.tailrace.operations.verify.Verdict;
 import io.tailrace.system.fixture.PipelineStage;
 import io.tailrace.testkit.BrokerFiles;
+import io.tailrace.testkit.ConsoleBrowser;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import java.io.IOException;
-import java.io.InputStream;
-import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -393,9 +392,7 @@ class InboundOperationsTest {
         pipeline.parts.run(command.group());
     }
 
-    private static String page(RunningConsole console) throws IOException {
-        try (InputStream page = URI.create(console.url()).toURL().openStream()) {
-            return new String(page.readAllBytes(), StandardCharsets.UTF_8);
-        }
+    private static String page(RunningConsole console) throws IOException, InterruptedException {
+        return ConsoleBrowser.open(console.url()).get("/").body();
     }
 }

@@ -101,7 +101,10 @@ final class LocalRun implements ApplicationListener<ApplicationPreparedEvent> {
                 .resolve(environment.getProperty("tailrace.dev.data", ".tailrace/local"))
                 .resolve(settings.namespace())
                 .normalize();
-        connect(context, settings, startOrReuse(data, settings.forChild()).addresses());
+        ServersProcess.Addresses local = startOrReuse(data, settings.forChild()).addresses();
+        connect(context, settings, local);
+        // The address has the login's token, which must not reach the log's files and collectors.
+        System.out.println("  Console     " + local.console());
     }
 
     /** Names the first property or bean with which the application chooses a database or Kafka. */
@@ -179,9 +182,8 @@ final class LocalRun implements ApplicationListener<ApplicationPreparedEvent> {
         }
         LOG.info("""
                 Tailrace's local servers run. Every user of this machine can reach them without a password.
-                  Console     %s
                   PostgreSQL  %s?user=postgres
                   Kafka       %s\
-                """.formatted(local.console(), local.jdbcUrl(), local.kafka()));
+                """.formatted(local.jdbcUrl(), local.kafka()));
     }
 }

@@ -107,7 +107,7 @@ final class LocalSettings {
         Map<String, Object> root = new LinkedHashMap<>(given);
         root.putIfAbsent("namespace", defaultNamespace);
         fit(root, UNKNOWN);
-        // The console has no login here, so it stays on the loopback address.
+        // The login is a token here, so the console stays on the loopback address.
         Object console = root.remove("console");
         SettingsTree.put(root, List.of("console", "port"), SettingsTree.get(console, List.of("port")));
         return root;

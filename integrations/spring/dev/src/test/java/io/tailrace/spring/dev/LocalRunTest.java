@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.tailrace.contract.StartRefused;
 import io.tailrace.testkit.ChildJvm;
+import io.tailrace.testkit.ConsoleBrowser;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -26,13 +27,14 @@ class LocalRunTest {
     Path data;
 
     @Test
-    void serversOutliveRestartsFollowSettingsAndEndWithAKilledApplication() throws IOException {
+    void serversOutliveRestartsFollowSettingsAndEndWithAKilledApplication() throws IOException, InterruptedException {
         try (ChildJvm shop = ChildJvm.of(Shop.class)
                 .property("tailrace.dev.data", data.toString())
                 .start()) {
             shop.send("--first");
             shop.awaitLine("invoiced 1", TIMEOUT);
-            shop.awaitLine("Console     http://127.0.0.1:", TIMEOUT);
+            String console = shop.awaitLine("Console     http://127.0.0.1:", TIMEOUT);
+            assertThat(ConsoleBrowser.open(console).get("/").statusCode()).isEqualTo(200);
 
             shop.send("--second");
             shop.awaitLine("invoiced 2", TIMEOUT);
@@ -42,6 +44,12 @@ class LocalRunTest {
             shop.awaitLine("invoiced 3", TIMEOUT);
             assertThat(lines(shop, "Starting PostgreSQL")).hasSize(2);
             assertThat(lines(shop, "PostgreSQL  jdbc:").stream().distinct()).hasSize(1);
+
+            String token = console.substring(console.indexOf("token="));
+            assertThat(lines(shop, "Console     "))
+                    .hasSize(3)
+                    .isEqualTo(lines(shop, token))
+                    .allMatch(line -> line.startsWith("  Console"));
 
             assertThat(data.resolve("dev/postgres/postmaster.pid")).exists();
             ProcessHandle.of(shop.pid()).orElseThrow().destroyForcibly();
