@@ -56,7 +56,6 @@
     <dependency>
       <groupId>io.tailrace</groupId>
       <artifactId>outbox-client</artifactId>
-      <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>io.tailrace</groupId>

@@ -11,6 +11,7 @@ import io.tailrace.engine.debezium.DebeziumSettings;
 import io.tailrace.engine.debezium.WalStream;
 import io.tailrace.engine.mapping.ChangeMapper;
 import io.tailrace.engine.mapping.MessageSignatures;
+import io.tailrace.engine.mapping.SecretMarker;
 import io.tailrace.engine.position.WalPosition;
 import io.tailrace.engine.preflight.PreflightCheck;
 import io.tailrace.engine.preflight.PreflightCheck.GapKind;
@@ -294,11 +295,15 @@ final class EngineRun {
         return from;
     }
 
-    private void startStream(RawProducer rawProducer, WalPosition from, int maxRecordBytes, SourceState facts) {
+    private void startStream(RawProducer rawProducer, WalPosition from, int maxRecordBytes, SourceState facts)
+            throws SQLException {
         BatchPublisher batchPublisher = new BatchPublisher(
                 new ChangeMapper(
                         CaptureSettingsFactory.of(config, from.epoch(), maxRecordBytes),
                         source.movedTables(),
+                        new SecretMarker(
+                                config.redact(),
+                                source.declareSecrets(config.redact().declared())),
                         new MessageSignatures(source.messageKeys(), metrics::recordRefusedMessage)),
                 new ResumeCursor(from),
                 rawProducer,

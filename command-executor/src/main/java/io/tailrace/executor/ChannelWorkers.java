@@ -133,7 +133,8 @@ final class ChannelWorkers implements AutoCloseable {
         Limits limits = closeOnStop(
                 new Limits(config, name, pool, handlers::hasHandler, queues, longestLimitedRun(handlers), metrics));
         PayloadLoader payloads = new PayloadLoader(config);
-        RowScrubber scrubber = new RowScrubber(config, metrics);
+        RowScrubber scrubber =
+                new RowScrubber(config, () -> channel.secrets().current().erased(), metrics);
         OutcomeLog log = new OutcomeLog(handlers, metrics);
         WorkerContext shared = new WorkerContext(
                 channel, pool, peers, payloads, scrubber, database, pauses, limits, replies, log, metrics);

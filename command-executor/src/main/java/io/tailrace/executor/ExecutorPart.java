@@ -39,6 +39,7 @@ import io.tailrace.executor.schedule.DeclaredSchedules;
 import io.tailrace.executor.schedule.ScheduleKeeper;
 import io.tailrace.executor.scrub.SecretScrubber;
 import io.tailrace.executor.webhook.WebhookHandler;
+import io.tailrace.schema.SecretDeclaration;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -222,6 +223,7 @@ public final class ExecutorPart implements Part {
                 peers,
                 pool.openChannel(Topics.COMMANDS),
                 clock);
+        workers.closeOnStop(new SecretDeclaration(config, workers.pool())).start();
         List<String> names = handled.stream().map(SubscriptionConfig::name).toList();
         handled.forEach(
                 each -> openSubscription(each, new FormerNames(config, each, names), webhooks.get(each.name()), pool));

@@ -191,9 +191,10 @@ public final class FastPath implements AutoCloseable {
     private List<Dispatched> dispatchAll(DataSource connections, Set<UUID> ids) {
         Snapshot snapshot;
         try {
-            snapshot = read(
-                    connections,
-                    connection -> new Snapshot(outbox.list(connection, ids), pauseTable.readAll(connection)));
+            snapshot = read(connections, connection -> {
+                runner.channel().secrets().readIfOld(connection);
+                return new Snapshot(outbox.list(connection, ids), pauseTable.readAll(connection));
+            });
         } catch (SQLException e) {
             return ids.stream().map(id -> report(null, failed(id, e))).toList();
         }

@@ -13,4 +13,9 @@ import org.jspecify.annotations.Nullable;
  * @param headers the row's metadata and its custom headers
  */
 public record CapturedRecord(
-        String topic, Bytes key, @Nullable Bytes value, Headers headers) {}
+        String topic, Bytes key, @Nullable Bytes value, Headers headers) {
+
+    CapturedRecord with(Headers changed) {
+        return new CapturedRecord(topic, key, value, changed);
+    }
+}

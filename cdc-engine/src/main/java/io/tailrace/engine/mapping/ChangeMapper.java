@@ -1,6 +1,8 @@
 package io.tailrace.engine.mapping;
 
 import io.tailrace.broker.topic.KeyPartitions;
+import io.tailrace.contract.config.RedactConfig;
+import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.header.Mark;
 import io.tailrace.contract.record.Bytes;
@@ -44,6 +46,7 @@ public final class ChangeMapper {
     private final MovedRowMapper movedRowMapper;
     private final CaptureWarnings warnings;
     private final MessageSignatures signatures;
+    private final SecretMarker secrets;
     private final Pattern heartbeat;
     /** The mapper for each column list; empty for a table that is not captured. */
     private final IdentityHashMap<ColumnLayout, Optional<TableRowMapper>> rowMappers = new IdentityHashMap<>();
@@ -57,17 +60,19 @@ public final class ChangeMapper {
     private long xidNumber = Long.MIN_VALUE;
     private Bytes xid = Bytes.utf8("");
 
-    /** Creates a mapper for a database without moved tables. */
+    /** Creates a mapper for a database without moved tables and secrets. */
     public ChangeMapper(CaptureSettings settings) {
-        this(settings, id -> Optional.empty());
+        this(settings, id -> Optional.empty(), new SecretMarker(RedactConfig.NONE, List.of()));
     }
 
     /** Creates a mapper for changes that the engine makes itself, whose messages have no signature. */
-    public ChangeMapper(CaptureSettings settings, MovedTables movedTables) {
-        this(settings, movedTables, new MessageSignatures(MessageKeys.NONE, () -> {}));
+    public ChangeMapper(CaptureSettings settings, MovedTables movedTables, SecretMarker secrets) {
+        this(settings, movedTables, secrets, new MessageSignatures(MessageKeys.NONE, () -> {}));
     }
 
-    public ChangeMapper(CaptureSettings settings, MovedTables movedTables, MessageSignatures signatures) {
+    public ChangeMapper(
+            CaptureSettings settings, MovedTables movedTables, SecretMarker secrets, MessageSignatures signatures) {
+        this.secrets = secrets;
         this.signatures = signatures;
         this.movedRowMapper = new MovedRowMapper(settings, movedTables);
         this.settings = Objects.requireNonNull(settings);
@@ -84,6 +89,12 @@ public final class ChangeMapper {
             return new MappedChange(change.location(), ChangeType.COMMIT, Optional.empty());
         }
         return change.columns() == null ? mapMessage(change) : mapRow(change, change.columns());
+    }
+
+    private CapturedRecord withSecrets(CapturedRecord record) {
+        boolean isCommand = record.topic().equals(settings.rawCommands())
+                && !record.headers().has(HeaderName.SUBSCRIPTION);
+        return secrets.mark(record, isCommand, settings.limit());
     }
 
     /** Returns a mark for each partition, which says that all transactions before the given one have been read. */
@@ -120,10 +131,10 @@ public final class ChangeMapper {
         return new MappedChange(
                 location,
                 ChangeType.ROW,
-                Optional.of(
+                Optional.of(withSecrets(
                         mapper.isMovedRow(change.values())
                                 ? movedRowMapper.map(mapper, change.values(), ceTime(location), xid(location))
-                                : mapper.map(change.values(), new RowValidation(), ceTime(location), xid(location))));
+                                : mapper.map(change.values(), new RowValidation(), ceTime(location), xid(location)))));
     }
 
     private MappedChange mapMessage(WalChange message) {
@@ -142,8 +153,14 @@ public final class ChangeMapper {
         return switch (prefix) {
             case OUTBOX_PREFIX -> mapEvent(location, bytes);
             case CONTROL_PREFIX -> {
-                Optional<CapturedRecord> record = controlMapper.map(bytes, location, ceTime(location), xid(location));
+                Optional<CapturedRecord> record = controlMapper
+                        .map(bytes, location, ceTime(location), xid(location))
+                        .map(this::withSecrets);
                 yield new MappedChange(location, record.isPresent() ? ChangeType.CONTROL : ChangeType.OTHER, record);
+            }
+            case SecretMarker.PREFIX -> {
+                secrets.follow(bytes, settings.tables().schema(), () -> signatures.admits(prefix, bytes, location));
+                yield new MappedChange(location, ChangeType.OTHER, Optional.empty());
             }
             case MessageSignatures.PREFIX -> {
                 signatures.expect(bytes);
@@ -165,7 +182,9 @@ public final class ChangeMapper {
     }
 
     private MappedChange mapEvent(WalLocation location, byte[] content) {
-        Optional<CapturedRecord> record = messageMapper.map(content, location, ceTime(location), xid(location));
+        Optional<CapturedRecord> record = messageMapper
+                .map(content, location, ceTime(location), xid(location))
+                .map(this::withSecrets);
         return new MappedChange(location, record.isPresent() ? ChangeType.ROW : ChangeType.OTHER, record);
     }
 

@@ -2,6 +2,7 @@ package io.tailrace.engine.source;
 
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.name.TableNames;
+import io.tailrace.contract.redact.DeclaredSecret;
 import io.tailrace.engine.position.WalPosition;
 import io.tailrace.engine.preflight.PreflightCheck;
 import io.tailrace.engine.preflight.SourceState;
@@ -13,6 +14,7 @@ import io.tailrace.postgres.DataOrigin;
 import io.tailrace.postgres.Sql;
 import io.tailrace.postgres.format.Lsn;
 import io.tailrace.schema.Publication;
+import io.tailrace.schema.SecretTable;
 import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -65,6 +67,16 @@ public final class SourceDatabase {
         this.connections = connections;
         this.preflight = preflight;
         this.applicationName = "tailrace-engine-" + preflight.slotName();
+    }
+
+    /** Adds the paths to the table {@code secret_path}, and returns all that it holds. */
+    public List<DeclaredSecret> declareSecrets(List<DeclaredSecret> own) throws SQLException {
+        SecretTable table = new SecretTable(preflight.tables());
+        try (Connection connection = connections.openSql(applicationName)) {
+            Sql.run(connection, "SET synchronous_commit = local");
+            var unused = table.declare(connection, own);
+            return table.read(connection);
+        }
     }
 
     public MovedTables movedTables() {

@@ -2,6 +2,7 @@ package io.tailrace.executor.inbound;
 
 import io.tailrace.contract.UserRoles;
 import io.tailrace.contract.header.HeaderName;
+import io.tailrace.contract.header.Received;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.redact.SecretPaths;
 import java.util.HashMap;
@@ -80,8 +81,10 @@ final class SenderHeaders {
     }
 
     /** Returns the headers for the row's column, in a map that the caller may change. */
-    static Map<String, String> custom(RecordFields fields, boolean trustRoles, SecretPaths secrets) {
+    static Map<String, String> custom(RecordFields fields, boolean trustRoles, SecretPaths own) {
         Envelope envelope = fields.envelope();
+        SecretPaths senders = SecretPaths.ofHeader(envelope.get(HeaderName.SECRETS));
+        SecretPaths secrets = own.merge(senders);
         Map<String, String> custom = new LinkedHashMap<>();
         envelope.attributes().forEach((name, value) -> {
             boolean isDropped = name.isEmpty()
@@ -98,6 +101,9 @@ final class SenderHeaders {
         Optional.ofNullable(envelope.get(HeaderName.LATE)).ifPresent(late -> custom.put(ReceivedRow.SENDER_LATE, late));
         Optional.ofNullable(envelope.get(HeaderName.REPLAY_ID))
                 .ifPresent(id -> custom.put(ReceivedRow.SENDER_REPLAY_ID, id));
+        if (!senders.isEmpty()) {
+            custom.put(Received.SECRETS, senders.toHeader());
+        }
         return custom;
     }
 

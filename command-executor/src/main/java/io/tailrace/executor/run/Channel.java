@@ -7,11 +7,11 @@ import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.header.KeyPurpose;
+import io.tailrace.contract.header.Received;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.record.OutboxMode;
 import io.tailrace.contract.redact.SecretMask;
 import io.tailrace.contract.redact.SecretPaths;
-import io.tailrace.contract.redact.Secrets;
 import io.tailrace.executor.claim.Claim;
 import io.tailrace.executor.claim.ClaimedRow;
 import io.tailrace.executor.claim.CommandTable;
@@ -19,10 +19,12 @@ import io.tailrace.executor.claim.InboxTable;
 import io.tailrace.executor.claim.RowTable;
 import io.tailrace.executor.handler.Transactions;
 import io.tailrace.executor.queue.RowTask;
+import io.tailrace.executor.reply.ExecutorReply;
 import io.tailrace.postgres.format.HeadersColumn;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.DoubleSupplier;
 import org.jspecify.annotations.Nullable;
@@ -41,7 +43,7 @@ public record Channel(
         ExecutorConfig config,
         SourceConfig source,
         OutboxMode outboxMode,
-        Secrets secrets,
+        KnownSecrets secrets,
         Clock clock,
         DoubleSupplier jitter) {
 
@@ -52,7 +54,7 @@ public record Channel(
         SourceConfig source = config.source();
         Duration limit = transactionLimit(config.executor());
         RowTable table = tableOf(handlers, source.tables(), limit);
-        Secrets secrets = config.redact().secrets();
+        KnownSecrets secrets = new KnownSecrets(config.redact(), source.tables());
         Optional<SubscriptionConfig> subscription = config.subscriptions().stream()
                 .filter(each -> each.name().equals(handlers.channel()))
                 .findFirst();
@@ -89,12 +91,13 @@ public record Channel(
     }
 
     FailurePolicy policy(Claim claim, RowTask task) {
-        return policy(claim, ClaimState.of(task).conflicts(), config.handlerTimeout());
+        return policy(claim, task.record().headers(), ClaimState.of(task).conflicts(), config.handlerTimeout());
     }
 
-    FailurePolicy policy(Claim claim, int conflicts, Duration timeout) {
+    /** @param record may name secrets that only the router knows */
+    FailurePolicy policy(Claim claim, Headers record, int conflicts, Duration timeout) {
         ClaimedRow row = claim.requireRow();
-        SecretMask mask = mask(row);
+        SecretMask mask = mask(row, pathsOf(row).merge(SecretPaths.of(record)));
         Duration handlerWait = config.onMissingHandler() == ExecutorConfig.MissingHandler.WAIT
                 ? ChronoUnit.FOREVER.getDuration()
                 : config.missingHandlerTimeout();
@@ -129,8 +132,21 @@ public record Channel(
                                 : KeyPurpose.eventAsksForOrder(headers));
     }
 
+    /** The router writes the dead letter. A reply that was built from its row has no paths for that yet. */
+    ExecutorReply withSecrets(ExecutorReply reply) {
+        Headers marked = secrets.current().mark(reply.headers(), handlers.isCommands());
+        return new ExecutorReply(reply.key(), reply.value(), marked, reply.peer());
+    }
+
     SecretMask mask(ClaimedRow row) {
-        return mask(row, handlers.isCommands() ? secrets.ofCommand(row.name()) : secrets.ofEvent(row.name()));
+        return mask(row, pathsOf(row));
+    }
+
+    private SecretPaths pathsOf(ClaimedRow row) {
+        SecretPaths paths = secrets.current().hidden().of(row.name(), handlers.isCommands());
+        return Objects.requireNonNullElse(row.headersJson(), "").contains(Received.SECRETS)
+                ? paths.merge(SecretPaths.of(HeadersColumn.everyString(row.headersJson())))
+                : paths;
     }
 
     /** A handler sees all headers of an event's record, also if an interceptor has pushed them past the size limit. */

@@ -32,12 +32,12 @@ record ExternalRunner(WorkerContext context, HandlerInvoker invoker, RowStamper 
         run.leaseAndCommit(connection);
     }
 
-    void call(ClaimState state, Runnable onEntry) {
+    void call(KeyTurn turn) {
+        ClaimState state = turn.state();
         ExternalRun run = state.require(ClaimState.Leased.class).run();
         try {
             state.recordCall(chain.around(
-                    chain.describe(run.claim, run.decision.handler()),
-                    refusal -> decisionOfCall(run, state.conflicts(), onEntry, refusal)));
+                    chain.describe(run.claim, run.decision.handler()), refusal -> decisionOfCall(run, turn, refusal)));
         } catch (RuntimeException | Error bug) {
             // The effect may have happened, so the lease is left to expire, which uses an attempt.
             state.dropLease();
@@ -45,17 +45,19 @@ record ExternalRunner(WorkerContext context, HandlerInvoker invoker, RowStamper 
         }
     }
 
-    private RowDecision decisionOfCall(
-            ExternalRun run, int conflicts, Runnable onEntry, @Nullable HandlerOutcome refusal) {
+    private RowDecision decisionOfCall(ExternalRun run, KeyTurn turn, @Nullable HandlerOutcome refusal) {
         Channel channel = context.channel();
         ExternalHandler handler = (ExternalHandler) run.decision.handler();
         Duration timeout = handler.timeout().orElse(channel.config().handlerTimeout());
-        HandlerOutcome outcome = refusal != null ? refusal : invoker.callExternal(handler, run, timeout, onEntry);
+        HandlerOutcome outcome =
+                refusal != null ? refusal : invoker.callExternal(handler, run, timeout, turn::startRun);
         if (outcome.isSuccess()) {
             return new RowDecision.Complete();
         }
         run.noteIfLost(outcome.thrown());
-        RowDecision decision = channel.policy(run.claim, conflicts, timeout).afterRun(outcome, null);
+        RowDecision decision = channel.policy(
+                        run.claim, turn.head().record().headers(), turn.state().conflicts(), timeout)
+                .afterRun(outcome, null);
         return stamper.foresee(run.claim, context.reportToBreaker(run.claim, run.decision.probed(), outcome, decision));
     }
 

@@ -184,7 +184,7 @@ final class KeyTurn {
             if (report.reply == null) {
                 task.settle();
             } else {
-                context.replies().send(task, report.reply, report.asOfNanos);
+                context.replies().send(task, context.channel().withSecrets(report.reply), report.asOfNanos);
             }
         });
         reports.keySet().forEach(RowTask::finish);

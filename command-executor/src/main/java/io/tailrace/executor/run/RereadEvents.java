@@ -67,7 +67,7 @@ final class RereadEvents {
 
     /** No contract applies to a received event. */
     private static boolean isWholeCorrection(OutboxRow stored, Channel channel) {
-        return stored.forHandler(channel.secrets(), Contracts.NONE)
+        return stored.forHandler(channel.secrets().current().erased(), Contracts.NONE)
                 .map(StoredEvent::headers)
                 .filter(headers -> headers.text(ReceivedRow.REREAD).isPresent())
                 .flatMap(Received::of)

@@ -116,6 +116,7 @@ final class RowClaimer {
         Claim claim = claimAgainIfCrashed(connection, locked);
         logDelay(connection, task, claim.verdict());
         reusedIds.check(connection, claim);
+        channel.secrets().catchUp(connection, task);
         RowDecision withoutRun = switch (claim.verdict()) {
             case BUSY, UNSEEN, EARLY, GONE, SETTLED, REPEAT, DEAD, BEHIND -> REPORT;
             case EXPIRED ->

@@ -105,7 +105,7 @@ public final class RowWorker {
         }
         // Without a call, the stamp only returns the lease.
         if (turn.mayRun()) {
-            external.call(turn.state(), turn::startRun);
+            external.call(turn);
         }
         if (!leased.run().isJobLikelyRunning()) {
             turn.releasePermit();

@@ -80,6 +80,7 @@ final class Sharing {
         }
         ClaimRequest row = task.record().row();
         return !row.rejected()
+                && !context.channel().secrets().mayLack(task)
                 && !context.scrubber().needsScrub(row, task.flow().name());
     }
 

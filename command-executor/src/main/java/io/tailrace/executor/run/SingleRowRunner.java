@@ -1,5 +1,6 @@
 package io.tailrace.executor.run;
 
+import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.Reason;
 import io.tailrace.executor.claim.Claim;
 import io.tailrace.executor.claim.ClaimRequest;
@@ -203,6 +204,9 @@ public record SingleRowRunner(Channel channel, HandlerInvoker invoker, CommitAct
     /** Conflicts are not retried here, so they count as ordinary failures. */
     private FailurePolicy policy(Claim claim) {
         return channel.policy(
-                claim, HandlerErrorKind.MAX_CONFLICTS, channel.config().handlerTimeout());
+                claim,
+                Headers.builder().build(),
+                HandlerErrorKind.MAX_CONFLICTS,
+                channel.config().handlerTimeout());
     }
 }

@@ -1,6 +1,5 @@
 package io.tailrace.executor.scrub;
 
-import io.tailrace.contract.config.RedactConfig.Scrub;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.failure.FailureKind;
 import io.tailrace.contract.failure.SqlStates;
@@ -14,6 +13,7 @@ import java.sql.SQLException;
 import java.sql.Savepoint;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Supplier;
 import javax.sql.DataSource;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -34,8 +34,7 @@ public final class RowScrubber {
 
     private static final Logger LOG = LoggerFactory.getLogger(RowScrubber.class);
 
-    private final Secrets secrets;
-    private final boolean scrubsOnCompletion;
+    private final Supplier<Secrets> secrets;
     private final ScrubTable events;
     private final ScrubTable commands;
     private final ExecutorMetrics metrics;
@@ -43,9 +42,9 @@ public final class RowScrubber {
     /** Whether the current database problem has been logged. */
     private boolean logged;
 
-    public RowScrubber(TailraceConfig config, ExecutorMetrics metrics) {
-        this.secrets = config.redact().secrets();
-        this.scrubsOnCompletion = config.redact().scrub() == Scrub.ON_DONE;
+    /** @param secrets returns the paths to erase from a command that a worker has claimed */
+    public RowScrubber(TailraceConfig config, Supplier<Secrets> secrets, ExecutorMetrics metrics) {
+        this.secrets = secrets;
         this.events = ScrubTable.ofEvents(config.source().tables());
         this.commands = ScrubTable.ofCommands(config.source().tables());
         this.metrics = metrics;
@@ -53,9 +52,7 @@ public final class RowScrubber {
 
     /** Whether the transaction that finishes this row must scrub it. Never for an event, because the inbox stores no payload. */
     public boolean needsScrub(ClaimRequest row, String name) {
-        return scrubsOnCompletion
-                && row.event() == null
-                && !secrets.ofCommand(name).isEmpty();
+        return row.event() == null && !secrets.get().ofCommand(name).isEmpty();
     }
 
     /**
@@ -71,7 +68,7 @@ public final class RowScrubber {
 
         Savepoint savepoint = connection.setSavepoint();
         try {
-            return commands.scrub(connection, claim.id(), secrets.ofCommand(claim.name()));
+            return commands.scrub(connection, claim.id(), secrets.get().ofCommand(claim.name()));
         } catch (SQLException e) {
             HandlerErrorKind kind = HandlerErrorKind.of(e);
             if (kind == HandlerErrorKind.CONNECTION_LOST || kind == HandlerErrorKind.OUTAGE) {

@@ -86,7 +86,7 @@ public final class SecretScrubber implements AutoCloseable {
     public SecretScrubber(TailraceConfig config, DataSource pool, ExecutorMetrics metrics, InstantSource clock) {
         this.config = config;
         this.pool = pool;
-        this.rows = new RowScrubber(config, metrics);
+        this.rows = new RowScrubber(config, () -> Secrets.NONE, metrics);
         this.metrics = metrics;
         this.clock = clock;
         this.secrets = config.redact().secrets();

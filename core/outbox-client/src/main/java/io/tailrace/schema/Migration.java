@@ -60,6 +60,8 @@ record Migration(Kind kind, int version, String description, Scope part, List<St
     private static final Migration SUBSCRIBER_SIGNAL =
             versioned(22, "subscriber_signal", Scope.ALL, "subscriber_signal");
 
+    private static final Migration SECRET_PATHS = versioned(24, "secret_paths", Scope.ALL, "secret_path");
+
     /** The repeatable files that an existing schema gets only with a later version. */
     private static final Map<String, Migration> INTRODUCED_BY = Map.ofEntries(
             Map.entry("R__schedules", SCHEDULES),
@@ -73,6 +75,7 @@ record Migration(Kind kind, int version, String description, Scope part, List<St
             Map.entry("R__dedup_reservations", DEDUP_RESERVATIONS),
             Map.entry("R__outcomes", DEDUP_RESERVATIONS),
             Map.entry("R__subscribers", SUBSCRIBER_SIGNAL),
+            Map.entry("R__secrets", SECRET_PATHS),
             Map.entry("R__triggers", LEAN_TABLES));
 
     /** In the order of application. After a change, run {@code ShapeFilesTest} with {@code -Dtailrace.shape.update}. */
@@ -116,6 +119,7 @@ record Migration(Kind kind, int version, String description, Scope part, List<St
             versioned(22, "subscription_start", Scope.ALL, "subscription_start"),
             versioned(22, "run_log", Scope.ALL, "run_log"),
             versioned(23, "tenant_index", Scope.ALL),
+            SECRET_PATHS,
             repeatable("inbox", Scope.INBOX),
             repeatable("delivery_claims", Scope.INBOX),
             repeatable("messages", Scope.ALL),
@@ -134,6 +138,7 @@ record Migration(Kind kind, int version, String description, Scope part, List<St
             repeatable("schedules", Scope.ALL),
             repeatable("schedule_runs", Scope.ALL),
             repeatable("emit", Scope.ALL),
+            repeatable("secrets", Scope.ALL),
             repeatable("subscribers", Scope.ALL),
             repeatable("inserts", Scope.ALL),
             repeatable("triggers", Scope.ALL),

@@ -99,6 +99,20 @@ class RolesTest {
                     "Mark any event as handled, under a name that is not reserved",
                     List.of("SELECT tailrace.complete_delivery('billing', :id)")),
             Map.entry(
+                    "Declare a secret, which dead letters, errors and the audit feed then lack",
+                    List.of("SELECT tailrace.declare_secret('event', '*', 'card')")),
+            Map.entry("Have a secret erased from finished rows", List.of("""
+                            DO $$ BEGIN
+                                PERFORM tailrace.declare_secret('event', '*', 'card', true);
+                                IF NOT EXISTS (SELECT FROM tailrace.secret_path WHERE erases) THEN RAISE insufficient_privilege; END IF;
+                            END $$""")),
+            Map.entry(
+                    "Remove a declared secret",
+                    List.of(
+                            "SELECT tailrace.forget_secret('event', '*', 'card')",
+                            "DELETE FROM tailrace.secret_path",
+                            "UPDATE tailrace.secret_path SET erases = true")),
+            Map.entry(
                     "Mark a command as completed",
                     List.of(
                             "UPDATE tailrace.internal_command SET status = 'COMPLETED'",

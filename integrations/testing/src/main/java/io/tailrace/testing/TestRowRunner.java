@@ -1,12 +1,12 @@
 package io.tailrace.testing;
 
 import io.tailrace.contract.config.ExecutorConfig;
+import io.tailrace.contract.config.RedactConfig;
 import io.tailrace.contract.config.Secret;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.record.OutboxMode;
 import io.tailrace.contract.record.Place;
-import io.tailrace.contract.redact.Secrets;
 import io.tailrace.executor.claim.Claim.Verdict;
 import io.tailrace.executor.claim.ClaimRequest;
 import io.tailrace.executor.claim.CommandTable;
@@ -18,6 +18,7 @@ import io.tailrace.executor.run.Channel;
 import io.tailrace.executor.run.ChannelHandlers;
 import io.tailrace.executor.run.HandlerInvoker;
 import io.tailrace.executor.run.HandlerWatchdog;
+import io.tailrace.executor.run.KnownSecrets;
 import io.tailrace.executor.run.SingleRowRunner;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -154,7 +155,7 @@ final class TestRowRunner {
                 subscriptions.settingsOf(row.channel(), executor),
                 source,
                 OutboxMode.TABLE,
-                Secrets.NONE,
+                new KnownSecrets(RedactConfig.NONE, tables),
                 clock,
                 () -> NO_JITTER);
         return new SingleRowRunner(

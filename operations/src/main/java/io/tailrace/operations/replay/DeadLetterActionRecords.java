@@ -64,7 +64,7 @@ final class DeadLetterActionRecords {
 
     private boolean hasSecrets(DeadLetter letter) {
         boolean isCommand = letter.channel().equals(Topics.COMMANDS);
-        return !(isCommand ? secrets.ofCommand(letter.name()) : secrets.ofEvent(letter.name())).isEmpty();
+        return !secrets.ofRecord(letter.headers(), isCommand).isEmpty();
     }
 
     /** Marks the row as finished, so that its secrets can be scrubbed. */

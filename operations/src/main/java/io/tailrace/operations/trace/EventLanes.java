@@ -124,7 +124,8 @@ final class EventLanes {
                 .filter(at -> at > 0 && at < Long.MAX_VALUE)
                 .map(Instant::ofEpochMilli);
         String error = headers.text(HeaderName.ERROR_MESSAGE)
-                .map(text -> RowFacts.mask(new StoredEvent(headers, row.record().value()), secrets.ofEvent(name), text))
+                .map(text -> RowFacts.mask(
+                        new StoredEvent(headers, row.record().value()), secrets.ofRecord(headers, false), text))
                 .orElse("");
         long since = headers.longValue(HeaderName.FIRST_FAILED_AT)
                 .orElse(CommitTime.of(headers).orElse(record.timestamp()));

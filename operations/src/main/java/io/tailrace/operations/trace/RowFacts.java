@@ -159,8 +159,7 @@ final class RowFacts {
         boolean withPayload = wantsPayload && !isRemoved;
         // Rows that share an id can differ in name.
         SecretPaths paths = sharing.stream()
-                .map(copy -> copy.headers().text(HeaderName.CE_TYPE).orElse(""))
-                .map(name -> kind.equals(Topics.COMMANDS) ? secrets.ofCommand(name) : secrets.ofEvent(name))
+                .map(copy -> secrets.ofRecord(copy.headers(), kind.equals(Topics.COMMANDS)))
                 .reduce(SecretPaths.NONE, SecretPaths::merge);
         Map<String, String> headers = new TreeMap<>();
         for (StoredEvent copy : copies) {

@@ -12,6 +12,7 @@ import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.event.StoredEvent;
 import io.tailrace.contract.format.Contracts;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.contract.redact.DeclaredSecret;
 import io.tailrace.contract.redact.Secrets;
 import io.tailrace.operations.ExpiryRecord;
 import io.tailrace.operations.RowState;
@@ -50,6 +51,7 @@ public final class RowLookup implements AutoCloseable {
     private final Gaps gaps;
     private final List<EventLanes.Waiting> waiting = new ArrayList<>();
     private final Map<TopicPartition, Long> routed = new HashMap<>();
+    private final Secrets secrets;
     private boolean knowsAllWaiting;
     private @Nullable List<DeadLetter> deadLetters;
     private @Nullable Map<String, List<ExpiryRecord.Expiry>> expiries;
@@ -65,13 +67,18 @@ public final class RowLookup implements AutoCloseable {
         this.tables = tables;
         this.letters = letters;
         this.gaps = new Gaps(config.kafka());
+        // First, because a source that fails is not read again, so none of its rows is shown without its secrets.
+        List<DeclaredSecret> stored = new ArrayList<>();
+        forEachSource(source -> stored.addAll(source.secrets()));
+        this.secrets = config.redact().with(stored).hidden();
         gaps.attempt(Gaps.KAFKA, () -> {
             try (Admin admin = KafkaClients.admin(config.kafka())) {
                 routed.putAll(GroupProgress.read(admin, config.namespace().routerApplicationId())
                         .finishedUpTo());
             }
+            int before = gaps.texts.size();
             gaps.attempt(KeySearch.LANES, () -> waiting.addAll(lanes.rows(gaps.texts)));
-            knowsAllWaiting = gaps.texts.isEmpty();
+            knowsAllWaiting = gaps.texts.size() == before;
         });
     }
 
@@ -267,7 +274,6 @@ public final class RowLookup implements AutoCloseable {
                 own.progress = own.progress.with(RowState.UNKNOWN, RowProgress.NOT_IN_TABLE);
             }
         }
-        Secrets secrets = config.redact().secrets();
         Contracts contracts = ContractsConfig.of(config).contracts().withSecrets(secrets);
         return new RowTrace(
                 found.id,

@@ -2,7 +2,9 @@ package io.tailrace.operations.trace;
 
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.format.Contracts;
+import io.tailrace.contract.redact.Secrets;
 import io.tailrace.operations.OperatorDatabase;
+import io.tailrace.operations.StoredSecrets;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -17,12 +19,11 @@ public record StoredDelivery(String id, RowTrace.Delivery delivery) {
         ids.stream().map(FoundRows::new).forEach(found -> all.put(found.id, found));
         new TableRows(config, new OperatorDatabase(config.source()))
                 .addTo(all, RowFacts.MAX_PAYLOAD_BYTES, new ArrayList<>());
+        Secrets secrets = StoredSecrets.toHide(config);
         return all.values().stream()
                 .flatMap(found -> found.rows.stream()
-                        .flatMap(row -> row
-                                .redact(config.redact().secrets(), Contracts.NONE, false, found.copiesLike(row))
-                                .deliveries()
-                                .stream())
+                        .flatMap(row ->
+                                row.redact(secrets, Contracts.NONE, false, found.copiesLike(row)).deliveries().stream())
                         .filter(delivery -> delivery.channel().equals(channel))
                         .map(delivery -> new StoredDelivery(found.id, delivery)))
                 .toList();

@@ -10,9 +10,11 @@ import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.BreakerScope;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.PauseKind;
+import io.tailrace.contract.redact.DeclaredSecret;
 import io.tailrace.operations.NamedSql;
 import io.tailrace.operations.OperatorDatabase;
 import io.tailrace.operations.RowState;
+import io.tailrace.operations.StoredSecrets;
 import io.tailrace.operations.WorkTable;
 import io.tailrace.operations.progress.KafkaProgress;
 import io.tailrace.operations.work.CancelRequests;
@@ -123,6 +125,10 @@ final class TableRows {
         this.database = database;
         this.config = config;
         this.tables = config.source().tables();
+    }
+
+    List<DeclaredSecret> secrets() {
+        return StoredSecrets.read(config.source(), database);
     }
 
     /**

@@ -1,5 +1,6 @@
 package io.tailrace.router.flow;
 
+import io.tailrace.contract.config.RedactConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.router.decode.InputLimits;
@@ -22,7 +23,7 @@ public record RowPolicies(
                         config.redact().secrets(),
                         config.topicNames(),
                         maxBytes,
-                        config.redact().scrubs(),
+                        config.redact().scrub() == RedactConfig.Scrub.ON_DONE,
                         config.subscriptions()),
                 new DeadLetterFormat(maxBytes, config.router().streamsErrorHeaders()));
     }

@@ -96,8 +96,9 @@ public final class TaskRouter {
         this.isOutputFull = isOutputFull;
     }
 
-    public void process(RawRecord record) {
+    public void process(RawRecord consumed) {
         beforeProcessing();
+        RawRecord record = task.policies.redactor().withOwnPaths(consumed);
         TopicHandler handler = handlers.computeIfAbsent(record.topic(), this::replyHandler);
         advanceSourceClock(record);
         WorkBudget budget = budget(ROWS_PER_RECORD, MILLIS_PER_RECORD);

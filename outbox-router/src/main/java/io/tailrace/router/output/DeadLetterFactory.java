@@ -41,6 +41,7 @@ import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.PayloadForm;
 import io.tailrace.contract.record.Place;
 import io.tailrace.contract.record.RecordKind;
+import io.tailrace.contract.redact.SecretPaths;
 import io.tailrace.contract.retry.ErrorDetails;
 import java.util.EnumSet;
 import java.util.List;
@@ -90,6 +91,7 @@ public record DeadLetterFactory(String topic, DeadLetterFormat format) {
             FIRST_FAILED_AT,
             PAYLOAD,
             ERROR_CLASS,
+            HeaderName.SECRETS,
             ORIGIN_TOPIC,
             ORIGIN_PARTITION,
             ORIGIN_OFFSET);
@@ -202,7 +204,11 @@ public record DeadLetterFactory(String topic, DeadLetterFormat format) {
         for (HeaderName name : HeaderName.values()) {
             headers.text(name)
                     .filter(text -> text.length() > TRUNCATED_LENGTH)
-                    .ifPresent(text -> truncated.put(name, ErrorDetails.truncate(text, TRUNCATED_LENGTH)));
+                    .ifPresent(text -> truncated.put(
+                            name,
+                            name == HeaderName.SECRETS
+                                    ? SecretPaths.EVERYTHING.toHeader()
+                                    : ErrorDetails.truncate(text, TRUNCATED_LENGTH)));
         }
         return truncated.build();
     }

@@ -59,6 +59,16 @@ public final class RecordRedactor {
         this.subscriptions = List.copyOf(subscriptions);
     }
 
+    /** Adds the paths of the router's own settings to a captured row's record, for executors and receiving services. */
+    public RawRecord withOwnPaths(RawRecord record) {
+        boolean isCommand = record.is(RecordKind.COMMAND);
+        if (secrets.isEmpty() || !(isCommand || record.is(RecordKind.EVENT))) {
+            return record;
+        }
+        SecretPaths paths = secrets.ofRecord(record.headers(), isCommand);
+        return paths.isEmpty() ? record : record.with(record.headers().with(HeaderName.SECRETS, paths.toHeader()));
+    }
+
     /**
      * Builds the audit feed's copy of a delivered event. Apart from the secrets, the payload is unchanged. If they
      * cannot be removed, the payload is omitted and marked in {@code tailrace-payload}.
@@ -70,7 +80,7 @@ public final class RecordRedactor {
         if (Received.of(event.record().headers()).isPresent()) {
             return auditCopyOfReceived(event, first);
         }
-        SecretPaths paths = secrets.ofEvent(event.name());
+        SecretPaths paths = secrets.ofRecord(event.record().headers(), false);
         String destinations = delivered.size() == 1
                 ? first.topic()
                 : delivered.stream().map(OutgoingRecord::topic).collect(Collectors.joining(","));
@@ -124,7 +134,7 @@ public final class RecordRedactor {
      */
     public Optional<OutgoingRecord> eventScrubRequest(DecodedRecord event) {
         return scrubs
-                        && !secrets.ofEvent(event.name()).isEmpty()
+                        && mustErase(event, false)
                         && !isSubscribed(event)
                         && !event.name().equals(VerbatimHeaders.EVENT_NAME)
                 ? Optional.of(scrubRequest(
@@ -134,10 +144,15 @@ public final class RecordRedactor {
 
     /** Builds the request to scrub a cancelled command. Empty if scrubbing is off or the command has no secrets. */
     public Optional<OutgoingRecord> commandScrubRequest(DecodedRecord control) {
-        return scrubs && !secrets.ofCommand(control.name()).isEmpty()
+        return scrubs && mustErase(control, true)
                 ? Optional.of(scrubRequest(
                         control, Topics.COMMANDS, doneHeaders(control).put(TURN, control.revision())))
                 : Optional.empty();
+    }
+
+    private boolean mustErase(DecodedRecord row, boolean isCommand) {
+        return row.record().has(HeaderName.SCRUB)
+                || !secrets.of(row.name(), isCommand).isEmpty();
     }
 
     /** The executor needs the version to match the subscriptions that this router does not know. */
@@ -204,7 +219,6 @@ public final class RecordRedactor {
     }
 
     private SecretPaths pathsOf(String channel, RawRecord record) {
-        String name = record.headers().text(CE_TYPE).orElse("");
-        return channel.equals(Topics.COMMANDS) ? secrets.ofCommand(name) : secrets.ofEvent(name);
+        return secrets.ofRecord(record.headers(), channel.equals(Topics.COMMANDS));
     }
 }

@@ -10,6 +10,7 @@ import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.name.BoundedCache;
 import io.tailrace.contract.name.RowName;
 import io.tailrace.contract.record.Bytes;
+import io.tailrace.contract.redact.SecretPaths;
 import io.tailrace.router.output.OutgoingRecord;
 import io.tailrace.router.routing.SchemaLookup.Known;
 import io.tailrace.router.routing.SchemaLookup.Rules;
@@ -129,7 +130,10 @@ public final class ContractCheck {
             String what = contract.map(Contract::file).orElseGet(() -> name.unversioned() + " version " + version);
             String doubt =
                     contract.flatMap(Contract::doubt).map(text -> "; " + text).orElse("");
-            return new Violated(what + ": " + checked.get().describe() + doubt);
+            Checked shown = SecretPaths.of(first.headers()).arePartOfThePayload()
+                    ? checked.get().withoutUnknownNames()
+                    : checked.get();
+            return new Violated(what + ": " + shown.describe() + doubt);
         }
         String contentType = contract.orElseThrow().contentType();
         SchemaLabel label = new SchemaLabel(

@@ -13,6 +13,7 @@ import io.tailrace.contract.SafeText;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.operations.RowState;
+import io.tailrace.operations.StoredSecrets;
 import io.tailrace.operations.work.CommandAdmin;
 import io.tailrace.operations.work.CommandAdmin.Filter;
 import io.tailrace.operations.work.CommandCounts;
@@ -279,7 +280,7 @@ public final class CommandReadVerbs {
             if (payload) {
                 row.with(
                         "payload",
-                        commands.payload(id, loadedConfig.redact().secrets().ofCommand(command.name())));
+                        commands.payload(id, StoredSecrets.toHide(loadedConfig).ofCommand(command.name())));
             }
             output.printRow(row);
             return ExitCodes.OK;

@@ -13,6 +13,7 @@ import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.redact.SecretMask;
 import io.tailrace.contract.schedule.Schedule;
+import io.tailrace.operations.StoredSecrets;
 import io.tailrace.operations.schedule.OccurrenceInfo;
 import io.tailrace.operations.schedule.ScheduleAdmin;
 import io.tailrace.operations.schedule.ScheduleAdmin.Change;
@@ -99,8 +100,7 @@ public final class SchedulesVerbs extends Verb.Group {
             Optional<String> payload = schedule.definition()
                     .filter(any -> withPayload)
                     .flatMap(Schedule::json)
-                    .map(json -> loaded.redact()
-                            .secrets()
+                    .map(json -> StoredSecrets.toHide(loaded)
                             .ofCommand(schedule.command())
                             .redact(Bytes.utf8(json), "application/json")
                             .map(Bytes::display)

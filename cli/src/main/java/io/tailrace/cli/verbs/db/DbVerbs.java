@@ -26,6 +26,7 @@ import io.tailrace.schema.MigrationReport;
 import io.tailrace.schema.Ownership;
 import io.tailrace.schema.Schema;
 import io.tailrace.schema.Scope;
+import io.tailrace.schema.SecretTable;
 import io.tailrace.schema.Source;
 import java.io.PrintWriter;
 import java.sql.Connection;
@@ -161,6 +162,10 @@ public final class DbVerbs extends Verb.Group {
                     : Schema.migrate(connection, tables, schema.scope(), ownership, schema.grants(), progress);
             if (schema.isCaptured()) {
                 Schema.presetRecordLimit(connection, singleSource.source().tables(), recordLimit);
+            }
+            if (schema.scope() == Scope.ALL) {
+                var unused = new SecretTable(tables)
+                        .declare(connection, singleSource.redact().declared());
             }
             before.shorten(report.done()).forEach(line -> out.println(prefix + line));
             before.unlimitedSlot(connection).ifPresent(note -> err.println("note: " + prefix + note));

@@ -15,6 +15,7 @@ import io.tailrace.contract.record.PayloadForm;
 import io.tailrace.contract.redact.SecretMask;
 import io.tailrace.contract.redact.SecretPaths;
 import io.tailrace.contract.redact.Secrets;
+import io.tailrace.operations.StoredSecrets;
 import io.tailrace.operations.deadletter.DeadLetter;
 import io.tailrace.operations.deadletter.DeadLetterFilter;
 import io.tailrace.operations.deadletter.RootCause;
@@ -73,10 +74,7 @@ final class DlqShowVerb extends Verb.WithOutput {
         for (DeadLetter letter : found) {
             // Query each separately, because several subscriptions may have a dead letter for the same event.
             StoppedKeys stoppedKeys = deadLetters.findStoppedKeys(List.of(letter));
-            output.printRow(row(
-                    letter,
-                    stoppedKeys.get(letter),
-                    secretsOf(letter, loadedConfig.redact().secrets())));
+            output.printRow(row(letter, stoppedKeys.get(letter), secretsOf(letter, loadedConfig)));
             if (payload && letter.payload() == PayloadForm.OMITTED) {
                 output.printSummary(ProgramName.inMessage(
                         "The dead letter omits the payload. See it with: tailrace trace %s --payload"
@@ -87,11 +85,14 @@ final class DlqShowVerb extends Verb.WithOutput {
         return channels.exitCode();
     }
 
-    /** Returns the paths to redact. The dead letter may have been written before they were configured. */
-    private static SecretPaths secretsOf(DeadLetter letter, Secrets secrets) {
-        return letter.channel().equals(Topics.COMMANDS)
-                ? secrets.ofCommand(letter.name())
-                : secrets.ofEvent(letter.name());
+    /** Returns the paths to redact. The dead letter may have been written before they were declared. */
+    private SecretPaths secretsOf(DeadLetter letter, TailraceConfig loaded) {
+        boolean showsContent = (payload && letter.payload() == PayloadForm.INLINE)
+                || letter.headers().onlyKnown().count() < letter.headers().count();
+        Secrets secrets = showsContent
+                ? StoredSecrets.toHide(loaded, failure -> {})
+                : loaded.redact().secrets();
+        return secrets.ofRecord(letter.headers(), letter.channel().equals(Topics.COMMANDS));
     }
 
     private OutputRow row(DeadLetter letter, Optional<StoppedKey> stoppedKey, SecretPaths secrets) {

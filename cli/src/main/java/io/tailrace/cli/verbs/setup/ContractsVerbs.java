@@ -21,6 +21,7 @@ import io.tailrace.contract.format.InvalidContractException;
 import io.tailrace.contract.format.Registry;
 import io.tailrace.contract.format.SchemaStore;
 import io.tailrace.contract.name.RowName;
+import io.tailrace.operations.StoredSecrets;
 import io.tailrace.operations.contracts.ContractPublisher;
 import io.tailrace.operations.contracts.ContractPublisher.Outcome;
 import io.tailrace.operations.contracts.ContractReport;
@@ -142,7 +143,8 @@ public final class ContractsVerbs extends Verb.Group {
             ContractsConfig contracts = ContractsConfig.of(loaded);
             ContractTrial trial = new ContractTrial(
                     selection
-                            .withSecrets(loaded.redact().secrets())
+                            .withSecrets(StoredSecrets.toHide(
+                                    loaded, failure -> err().println("note: " + failure.getMessage())))
                             .withRounding(Settings.of(loaded).get(ConfigKeys.CONTRACTS_ROUNDING)),
                     (name, version) ->
                             destinations(routes, name, version).stream().anyMatch(contracts::encodes));

@@ -8,15 +8,22 @@ import io.tailrace.cli.output.ExitCodes;
 import io.tailrace.cli.output.ResultPrinter;
 import io.tailrace.cli.output.ResultPrinter.OutputRow;
 import io.tailrace.cli.verbs.Verb;
+import io.tailrace.contract.SafeText;
+import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
+import io.tailrace.contract.header.Received;
 import io.tailrace.contract.name.RowName;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Reason;
+import io.tailrace.contract.redact.DeclaredSecret;
 import io.tailrace.contract.redact.SecretPaths;
 import io.tailrace.contract.redact.Secrets;
 import io.tailrace.contract.retry.RetryPolicy;
+import io.tailrace.operations.OperationFailedException;
+import io.tailrace.operations.OperatorDatabase;
+import io.tailrace.operations.StoredSecrets;
 import io.tailrace.router.routing.Route;
 import io.tailrace.router.routing.RoutingTable;
 import io.tailrace.runtime.config.InvalidConfigException;
@@ -180,7 +187,8 @@ public final class RoutesVerbs extends Verb.Group {
             name = "lint",
             description = {
                 "Report fields and headers of recent rows that look like secrets and are not redacted.",
-                "Samples the raw topics and prints names, never values. Exits with 1 if any are found."
+                "Samples the raw topics and prints names, never values. Exits with 1 if any are found.",
+                "First lists the paths that the database stores, on standard error."
             },
             footer = {"  tailrace routes lint --rows 10000"})
     static final class LintVerb extends Verb.WithOutput {
@@ -204,7 +212,9 @@ public final class RoutesVerbs extends Verb.Group {
         public Integer call() {
             TailraceConfig loadedConfig = config.readAndProbe(ServerProbe.KAFKA);
 
-            Secrets secrets = loadedConfig.redact().secrets();
+            List<DeclaredSecret> stored = new ArrayList<>();
+            loadedConfig.sources().forEach(source -> stored.addAll(listStored(source)));
+            Secrets secrets = loadedConfig.redact().with(stored).hidden();
             sample(loadedConfig, loadedConfig.topicNames().rawEvents(), "event", secrets::ofEvent);
             sample(loadedConfig, loadedConfig.topicNames().rawCommands(), "command", secrets::ofCommand);
             List<OutputRow> warnings = new ArrayList<>();
@@ -225,6 +235,31 @@ public final class RoutesVerbs extends Verb.Group {
             return warnings.isEmpty() ? ExitCodes.OK : ExitCodes.FAILED;
         }
 
+        private List<DeclaredSecret> listStored(SourceConfig source) {
+            List<DeclaredSecret> stored;
+            try {
+                stored = StoredSecrets.read(source, new OperatorDatabase(source));
+            } catch (OperationFailedException e) {
+                err().println("note: only the paths of this configuration are applied, because " + e.getMessage());
+                return List.of();
+            }
+            if (!stored.isEmpty()) {
+                err().println("Secrets that are stored in %s:".formatted(source.database()));
+                stored.forEach(each -> err().println("  " + SafeText.singleLine(describe(each))));
+                err().println(
+                                "To remove one, delete it from the settings, and run in SQL: SELECT %s.forget_secret('%s', '<pattern>', '<path>')"
+                                        .formatted(
+                                                source.tables().schema(),
+                                                stored.get(0).kind()));
+            }
+            return stored;
+        }
+
+        private static String describe(DeclaredSecret secret) {
+            String effect = secret.problem().orElse(secret.erases() ? "hidden and erased" : "only hidden");
+            return "%s %s: %s (%s)".formatted(secret.kind(), secret.pattern(), secret.path(), effect);
+        }
+
         private void sample(
                 TailraceConfig loadedConfig, String topic, String kind, Function<String, SecretPaths> pathsOf) {
             TopicTail.read(loadedConfig.kafka(), topic, Math.max(1, rows), READ_TIMEOUT, record -> {
@@ -236,7 +271,12 @@ public final class RoutesVerbs extends Verb.Group {
                     return;
                 }
                 recordsRead++;
-                for (String path : findLikelySecrets(record, headers, pathsOf.apply(name))) {
+                for (String path : findLikelySecrets(
+                        record,
+                        headers,
+                        pathsOf.apply(name)
+                                .merge(SecretPaths.ofHeader(
+                                        headers.text(Received.SECRETS).orElse(null))))) {
                     countsByField.merge("%s %s %s".formatted(kind, name.replace(' ', '_'), path), 1, Integer::sum);
                 }
             });

@@ -1,10 +1,13 @@
 package io.tailrace.contract.config;
 
+import io.tailrace.contract.redact.DeclaredSecret;
+import io.tailrace.contract.redact.DeclaredSecrets;
 import io.tailrace.contract.redact.Secrets;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.stream.Stream;
 
 /**
  * Configures which payload fields and headers are secret, and when they are erased.
@@ -36,6 +39,26 @@ public record RedactConfig(Map<String, List<String>> events, Map<String, List<St
     /** Returns the compiled secret paths. */
     public Secrets secrets() {
         return Secrets.of(events, commands);
+    }
+
+    /** Returns the configured paths, as a process stores them in the database. */
+    public List<DeclaredSecret> declared() {
+        return Stream.concat(declared(DeclaredSecret.EVENT, events), declared(DeclaredSecret.COMMAND, commands))
+                .toList();
+    }
+
+    /** Returns the configured paths together with stored ones. With {@link Scrub#NEVER}, none of them erases. */
+    public DeclaredSecrets with(List<DeclaredSecret> stored) {
+        return new DeclaredSecrets(Stream.concat(declared().stream(), stored.stream())
+                .map(each -> each.erasing(each.erases() && scrub == Scrub.ON_DONE))
+                .toList());
+    }
+
+    private Stream<DeclaredSecret> declared(String kind, Map<String, List<String>> paths) {
+        return paths.entrySet().stream()
+                .sorted(Map.Entry.comparingByKey())
+                .flatMap(rule -> rule.getValue().stream()
+                        .map(path -> new DeclaredSecret(kind, rule.getKey(), path, scrub == Scrub.ON_DONE)));
     }
 
     /** Whether secrets are configured and must be erased from finished rows. */

@@ -45,4 +45,12 @@ public record Checked(List<Violation> violations, @Nullable Bytes body, boolean 
     public String describe() {
         return violations.stream().map(Violation::toString).collect(Collectors.joining("; "));
     }
+
+    /** Returns the violations of an event with secrets, in which the name of an unknown field may be one too. */
+    public Checked withoutUnknownNames() {
+        return violates(violations().stream()
+                .map(Violation::withoutUnknownName)
+                .distinct()
+                .toList());
+    }
 }

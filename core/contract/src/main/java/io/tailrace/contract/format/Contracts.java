@@ -109,13 +109,7 @@ public final class Contracts {
             return Checked.violates(Violation.ROOT, "a JSON payload");
         }
         Checked checked = contract.check(payload);
-        if (!checked.isViolated() || !hasSecrets(contract.name())) {
-            return checked;
-        }
-        return Checked.violates(checked.violations().stream()
-                .map(Violation::withoutUnknownName)
-                .distinct()
-                .toList());
+        return checked.isViolated() && hasSecrets(contract.name()) ? checked.withoutUnknownNames() : checked;
     }
 
     private boolean hasSecrets(String name) {

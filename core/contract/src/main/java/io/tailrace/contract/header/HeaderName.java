@@ -94,6 +94,10 @@ public enum HeaderName {
     DUE_SINCE("tailrace-due-since"),
     /** {@code true} on the reply for a dead row whose dead letter was requested before. It is not counted again. */
     ANNOUNCED("tailrace-announced"),
+    /** The paths of the row's secrets that the database stores, separated by commas. */
+    SECRETS("tailrace-secrets"),
+    /** {@code true} if one of those secrets is to be erased from the row once it is finished. */
+    SCRUB("tailrace-scrub"),
     /** How many secrets of a subscription's dead event were null or empty. A row that has more of them was scrubbed. */
     NULL_SECRETS("tailrace-null-secrets"),
 
@@ -134,7 +138,13 @@ public enum HeaderName {
 
     /** Whether consumers of a destination topic receive this header. */
     public boolean keptAtDestination() {
-        return !isDelivery() || this == SEQ || this == REPLAY_ID || this == LATE || this == ENCODED || this == SCHEMA;
+        return !isDelivery()
+                || this == SEQ
+                || this == REPLAY_ID
+                || this == LATE
+                || this == ENCODED
+                || this == SCHEMA
+                || this == SECRETS;
     }
 
     /** Returns the header with the given key, or empty if the key is unknown. */

@@ -257,9 +257,9 @@ public final class Headers {
         return filter(HeaderBits.AT_DESTINATION);
     }
 
-    /** Returns a copy with only business and custom headers, for a new delivery of the row. */
+    /** Returns a copy with only business and custom headers and the paths of secrets, for a new delivery of the row. */
     public Headers withoutDelivery() {
-        return filter(~HeaderBits.DELIVERY);
+        return filter(~HeaderBits.DELIVERY | HeaderBits.of(HeaderName.SECRETS));
     }
 
     /** Returns a copy without delivery headers other than the given ones. */

@@ -46,6 +46,9 @@ public record Received(
 
     public static final String HEADER = "tailrace.received";
 
+    /** The custom header in which the row keeps its sender's {@link HeaderName#SECRETS}. */
+    public static final String SECRETS = "tailrace.sender-secrets";
+
     /** The name of the row that stands for an unreadable record. It is invalid, so no release ever delivers that row. */
     public static final String UNREADABLE_NAME = "tailrace.unreadable";
 

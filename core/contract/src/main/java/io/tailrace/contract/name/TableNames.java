@@ -25,6 +25,7 @@ public record TableNames(String schema, String outbox, String internalCommand) {
     public static final String ERASED_EVENT = "erased_event";
 
     public static final String RUN_LOG = "run_log";
+    public static final String SECRET_PATH = "secret_path";
 
     /** The fixed name of the single-row table that records the owner of the tables, in the same schema. */
     public static final String SOURCE = "source";

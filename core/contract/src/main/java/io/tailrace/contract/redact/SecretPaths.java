@@ -4,6 +4,7 @@ import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.header.Received;
 import io.tailrace.contract.header.VerbatimHeaders;
+import io.tailrace.contract.name.BoundedCache;
 import io.tailrace.contract.record.Bytes;
 import java.util.Collection;
 import java.util.LinkedHashSet;
@@ -25,6 +26,14 @@ public final class SecretPaths {
 
     public static final SecretPaths NONE = new SecretPaths(List.of());
 
+    /** Stands in for paths that cannot be read or are too many for a header. */
+    public static final SecretPaths EVERYTHING = of(List.of("$", "headers.*"));
+
+    /** In characters. It leaves most of {@link HeaderName#MAX_DELIVERY_BYTES} to a row's error. */
+    private static final int MAX_HEADER_LENGTH = 2_000;
+
+    private static final BoundedCache<String, SecretPaths> BY_HEADER = new BoundedCache<>(1_024);
+
     private static final byte[] JSON_NULL = Bytes.utf8("null").array();
 
     private static final byte[] JSON_EMPTY_STRING = Bytes.utf8("\"\"").array();
@@ -37,12 +46,15 @@ public final class SecretPaths {
             Pattern.compile(".*;\\s*charset\\s*=\\s*+\"?+(?!utf-?8\\b).*", Pattern.CASE_INSENSITIVE | Pattern.DOTALL);
 
     /** The mark of a received event is never secret. A replay or recovery would publish a row that has lost it. */
-    private static final List<SecretPath> MARK = List.of(SecretPath.forHeader(Received.HEADER));
+    private static final List<SecretPath> MARK =
+            List.of(SecretPath.forHeader(Received.HEADER), SecretPath.forHeader(Received.SECRETS));
 
+    private final List<SecretPath> all;
     private final List<SecretPath> payloadPaths;
     private final Set<String> headerNames;
 
     private SecretPaths(Collection<SecretPath> paths) {
+        all = List.copyOf(paths);
         payloadPaths = paths.stream().filter(path -> path.header() == null).toList();
         headerNames =
                 paths.stream().map(SecretPath::header).filter(Objects::nonNull).collect(Collectors.toSet());
@@ -56,6 +68,42 @@ public final class SecretPaths {
                         .stream().map(SecretPath::parse).toList());
     }
 
+    /** Returns the paths that a record names, which for a received event include those of its sender. */
+    public static SecretPaths of(Headers record) {
+        return ofHeader(record.textOrNull(HeaderName.SECRETS))
+                .merge(ofHeader(record.text(Received.SECRETS).orElse(null)));
+    }
+
+    /** Reads a value of {@link HeaderName#SECRETS}. An invalid one hides {@link #EVERYTHING}. */
+    public static SecretPaths ofHeader(@Nullable String header) {
+        if (header == null) {
+            return NONE;
+        }
+        return header.length() > MAX_HEADER_LENGTH ? EVERYTHING : BY_HEADER.get(header, SecretPaths::parseHeader);
+    }
+
+    private static SecretPaths parseHeader(String header) {
+        try {
+            return of(List.of(header.split(",", -1)));
+        } catch (IllegalArgumentException e) {
+            return EVERYTHING;
+        }
+    }
+
+    /** Returns the value of {@link HeaderName#SECRETS} for these paths. */
+    public String toHeader() {
+        List<String> texts = texts();
+        String header = String.join(",", texts);
+        return header.length() > MAX_HEADER_LENGTH || texts.stream().anyMatch(text -> text.contains(","))
+                ? EVERYTHING.toHeader()
+                : header;
+    }
+
+    /** Returns the paths as they were written. */
+    public List<String> texts() {
+        return all.stream().map(SecretPath::text).toList();
+    }
+
     /** Returns paths that hide the contents of the objects and arrays at these payload paths, and no other value. */
     public static SecretPaths inside(Collection<String> paths) {
         return new SecretPaths(
@@ -67,13 +115,16 @@ public final class SecretPaths {
         if (others.isEmpty() || isEmpty()) {
             return isEmpty() ? others : this;
         }
-        return new SecretPaths(Stream.concat(paths(), others.paths()).distinct().toList());
+        return includes(others)
+                ? this
+                : new SecretPaths(Stream.concat(all.stream(), others.all.stream())
+                        .distinct()
+                        .toList());
     }
 
-    private Stream<SecretPath> paths() {
-        return Stream.concat(
-                payloadPaths.stream(),
-                headerNames.stream().map(name -> new SecretPath("headers." + name, List.of(), name)));
+    /** Whether each of the other paths is one of these, as it was written. */
+    public boolean includes(SecretPaths others) {
+        return all.containsAll(others.all);
     }
 
     public boolean isEmpty() {
@@ -197,6 +248,7 @@ public final class SecretPaths {
         return !headerNames.isEmpty()
                 && !HeaderName.isReserved(key)
                 && !key.equalsIgnoreCase(Received.HEADER)
+                && !key.equalsIgnoreCase(Received.SECRETS)
                 && (headerNames.contains(SecretPath.ANY) || headerNames.contains(key.toLowerCase(Locale.ROOT)));
     }
 
@@ -221,7 +273,7 @@ public final class SecretPaths {
 
     @Override
     public String toString() {
-        return paths().map(SecretPath::text).toList().toString();
+        return texts().toString();
     }
 
     /** Whether any path points into the payload. */

@@ -1,5 +1,7 @@
 package io.tailrace.contract.redact;
 
+import io.tailrace.contract.header.HeaderName;
+import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.name.BoundedCache;
 import io.tailrace.contract.name.RowName;
 import io.tailrace.contract.route.RoutePattern;
@@ -55,6 +57,20 @@ public final class Secrets {
 
     public SecretPaths ofCommand(String name) {
         return lookUp(name, RowName::command, commands, byCommandName);
+    }
+
+    public SecretPaths of(String name, boolean isCommand) {
+        return isCommand ? ofCommand(name) : ofEvent(name);
+    }
+
+    /** Returns the paths for a record's name, together with those that the record names itself. */
+    public SecretPaths ofRecord(Headers record, boolean isCommand) {
+        SecretPaths named = SecretPaths.of(record);
+        if (isEmpty()) {
+            return named;
+        }
+        String name = record.text(HeaderName.CE_TYPE).orElse("");
+        return of(name, isCommand).merge(named);
     }
 
     private static SecretPaths lookUp(

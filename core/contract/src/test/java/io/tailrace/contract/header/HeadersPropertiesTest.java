@@ -74,11 +74,16 @@ class HeadersPropertiesTest {
 
     private static void check(Headers actual, List<Header> all, HeaderName some) {
         Predicate<String> isDelivery = key -> key.startsWith("tailrace-") || key.startsWith("__streams.errors.");
-        Set<String> keptAtDestination =
-                Set.of("tailrace-seq", "tailrace-replay-id", "tailrace-late", "tailrace-encoded", "tailrace-schema");
+        Set<String> keptAtDestination = Set.of(
+                "tailrace-seq",
+                "tailrace-replay-id",
+                "tailrace-late",
+                "tailrace-encoded",
+                "tailrace-schema",
+                "tailrace-secrets");
         assertHolds(actual, all);
         assertHolds(actual.forDestination(), where(all, isDelivery.negate().or(keptAtDestination::contains)));
-        assertHolds(actual.withoutDelivery(), where(all, isDelivery.negate()));
+        assertHolds(actual.withoutDelivery(), where(all, isDelivery.negate().or("tailrace-secrets"::equals)));
         assertHolds(
                 actual.withoutDeliveryExcept(Set.of(some)),
                 where(all, isDelivery.negate().or(some.key()::equals)));

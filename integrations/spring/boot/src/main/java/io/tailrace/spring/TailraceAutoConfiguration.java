@@ -5,10 +5,12 @@ import io.tailrace.client.TailraceClient;
 import io.tailrace.client.trace.Tracing;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.record.Origin;
+import io.tailrace.schema.SecretDeclaration;
 import io.tailrace.spring.settings.SpringSettings;
 import javax.sql.DataSource;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
@@ -95,12 +97,28 @@ public class TailraceAutoConfiguration {
             TailraceClient client,
             ListableBeanFactory beans,
             ObjectProvider<PayloadWriter> writers,
-            PayloadCheck check) {
+            PayloadCheck check,
+            SecretDeclaration secrets) {
         DataSource dataSource = DatabaseChoice.dataSource(beans);
         PlatformTransactionManager manager = new LateTransactionManager(() -> beans.getBean(TailraceDatabase.class));
         PayloadWriter writer = writers.getIfAvailable();
-        return writer == null
+        TailraceTemplate template = writer == null
                 ? new TailraceTemplate(client, dataSource, manager)
                 : new TailraceTemplate(client, dataSource, manager, check.around(writer));
+        template.declareFirst(secrets);
+        return template;
+    }
+
+    @Bean
+    SecretDeclaration tailraceSecrets(
+            ObjectProvider<TailraceConfig> config, ConfigurableEnvironment environment, ListableBeanFactory beans) {
+        return new SecretDeclaration(
+                config.getIfAvailable(new SpringSettings(environment)::forSecrets), DatabaseChoice.dataSource(beans));
+    }
+
+    /** Runs after the application's migrations, and before its web server and its runners. */
+    @Bean
+    SmartInitializingSingleton tailraceDeclaresSecrets(SecretDeclaration secrets) {
+        return secrets::start;
     }
 }

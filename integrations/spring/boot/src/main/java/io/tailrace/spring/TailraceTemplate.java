@@ -11,10 +11,12 @@ import io.tailrace.client.RowType;
 import io.tailrace.client.TailraceClient;
 import io.tailrace.client.TailraceCommand;
 import io.tailrace.client.TailraceEvent;
+import io.tailrace.schema.SecretDeclaration;
 import io.tailrace.spring.events.EventTarget;
 import io.tailrace.spring.events.Forwarding;
 import io.tailrace.spring.events.PendingEvents;
 import java.io.IOException;
+import java.sql.Connection;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
@@ -23,6 +25,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
 import org.springframework.dao.CannotAcquireLockException;
 import org.springframework.jdbc.core.ConnectionCallback;
 import org.springframework.jdbc.core.JdbcTemplate;
@@ -41,6 +44,7 @@ public class TailraceTemplate {
     private final TransactionTemplate required;
     private final PayloadWriter payloads;
     private final EventTarget target;
+    private volatile @Nullable SecretDeclaration secrets;
 
     /** Creates a template. The manager must manage the transactions of this data source. */
     public TailraceTemplate(TailraceClient client, DataSource dataSource, PlatformTransactionManager manager) {
@@ -256,7 +260,18 @@ public class TailraceTemplate {
                 status.flush();
             }
         });
-        return Objects.requireNonNull(jdbc.execute(statement));
+        SecretDeclaration declaration = secrets;
+        return Objects.requireNonNull(jdbc.execute((Connection connection) -> {
+            if (declaration != null) {
+                declaration.precede(connection);
+            }
+            return statement.doInConnection(connection);
+        }));
+    }
+
+    /** Covers the writes of an application that is still starting, or has started before its database. */
+    void declareFirst(SecretDeclaration declaration) {
+        secrets = declaration;
     }
 
     private void requireOpenTransaction(OrmCallback callback) {

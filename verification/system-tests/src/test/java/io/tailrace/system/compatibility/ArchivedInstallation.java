@@ -70,7 +70,8 @@ final class ArchivedInstallation implements AutoCloseable {
             "tailrace.inbound_position",
             "tailrace.inbound_start",
             "tailrace.subscription_start",
-            "tailrace.run_log");
+            "tailrace.run_log",
+            "tailrace.secret_path");
 
     private final Stack stack;
     private final Path directory;

@@ -49,11 +49,11 @@ class ArchitectureTest {
             Map.entry("formats", Set.of("contract")),
             Map.entry("engine", Set.of("contract", "schema", "postgres", "broker")),
             Map.entry("router", Set.of("contract", "broker")),
-            Map.entry("executor", Set.of("contract", "postgres", "broker", "client")),
+            Map.entry("executor", Set.of("contract", "schema", "postgres", "broker", "client")),
             Map.entry("opentelemetry", Set.of("client")),
             Map.entry("jackson3", Set.of("executor")),
             Map.entry("testing", Set.of("contract", "client", "schema", "executor", "embedded")),
-            Map.entry("operations", Set.of("contract", "postgres", "broker", "client")),
+            Map.entry("operations", Set.of("contract", "schema", "postgres", "broker", "client")),
             Map.entry("console", Set.of("contract", "operations")),
             Map.entry(
                     "runtime",

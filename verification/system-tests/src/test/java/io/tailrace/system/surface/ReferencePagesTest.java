@@ -48,6 +48,8 @@ class ReferencePagesTest {
             "resume_schedule",
             "run_schedule_now",
             "drop_schedule",
+            "declare_secret",
+            "forget_secret",
             "purge_inbox",
             "list_schedules",
             "list_occurrences",

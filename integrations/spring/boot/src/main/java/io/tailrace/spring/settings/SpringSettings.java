@@ -273,6 +273,24 @@ public final class SpringSettings {
         return withDummies(List.of(List.of("outbox")));
     }
 
+    /**
+     * Like {@link #forClient}, with the secrets of {@code redact} and of the contracts. An application may have its contracts
+     * only for tests, and lack the library or the files here.
+     */
+    public TailraceConfig forSecrets() {
+        TailraceConfig listed = withDummies(List.of(List.of("redact")));
+        try {
+            return withDummies(List.of(List.of("redact"), List.of("contracts", "directory")));
+        } catch (RuntimeException e) {
+            System.getLogger(SpringSettings.class.getName())
+                    .log(
+                            System.Logger.Level.WARNING,
+                            "The secrets that the contracts mark are not stored by this application: "
+                                    + e.getMessage());
+            return listed;
+        }
+    }
+
     /** Like {@link #forClient}, with the contracts against which a test checks events. */
     public TailraceConfig forTest() {
         return withDummies(
