@@ -50,8 +50,10 @@ final class LostHistory {
                 .mapToInt(Migration::version)
                 .min()
                 .orElse(lastWithTable + 1);
+        // No table of its own shows whether the dump has version 23.
+        int firstToApply = firstMissing == 24 ? 23 : firstMissing;
         for (Migration file : Migration.ALL) {
-            if (file.kind() != Migration.Kind.REPEATABLE && file.version() < firstMissing) {
+            if (file.kind() != Migration.Kind.REPEATABLE && file.version() < firstToApply) {
                 SchemaJdbc.run(connection, file.recordSql(template));
             }
         }

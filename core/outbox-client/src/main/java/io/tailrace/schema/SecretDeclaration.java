@@ -53,11 +53,17 @@ public final class SecretDeclaration implements AutoCloseable {
         }
     }
 
-    /** Makes sure that the paths precede the rows of this connection's transaction. Does nothing once they are stored. */
-    public void precede(Connection writer) throws SQLException {
-        if (!isStored) {
-            var unused = table.declare(writer, secrets);
-        }
+    /**
+     * Makes sure that the paths precede the rows of this connection's transaction. Does nothing once they are stored.
+     *
+     * @return whether the transaction stores them; if so, call {@link #onCommitted} after its commit
+     */
+    public boolean precede(Connection writer) throws SQLException {
+        return !isStored && table.declare(writer, secrets);
+    }
+
+    public void onCommitted() {
+        isStored = true;
     }
 
     private void retry() {

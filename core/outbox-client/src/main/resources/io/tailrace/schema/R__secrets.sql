@@ -1,9 +1,10 @@
 -- Declared secrets. Each change is also a WAL message, so the engine applies it from exactly the next committed row on.
 -- See docs/design/secrets.md.
 
--- Adds a path, or lets a stored one erase. Every role that may write rows may call it, without a grant of its own.
+-- Adds a path, or lets a stored one erase, and returns whether the path is new.
+-- Every role that may write rows may call it, without a grant of its own.
 -- The path erases only if the caller is trusted with rows anyway, as the owner, an executor, an operator and the engine are.
-CREATE OR REPLACE FUNCTION ${schema}.declare_secret(kind text, pattern text, path text, erases boolean DEFAULT true) RETURNS void
+CREATE OR REPLACE FUNCTION ${schema}.declare_secret(kind text, pattern text, path text, erases boolean DEFAULT true) RETURNS boolean
     LANGUAGE plpgsql VOLATILE SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $sql$
 DECLARE
     -- current_user is this function's owner.
@@ -11,6 +12,7 @@ DECLARE
     trusted boolean := has_table_privilege(caller, ${outbox_text}::text, 'DELETE')
         OR has_any_column_privilege(caller, ${source_text}::text, 'UPDATE');
     may_erase boolean := trusted AND erases IS TRUE;
+    is_new boolean;
 BEGIN
     IF NOT (trusted OR has_any_column_privilege(caller, ${outbox_text}::text, 'INSERT')
             OR has_any_column_privilege(caller, ${command_text}::text, 'INSERT')
@@ -23,8 +25,9 @@ BEGIN
     END IF;
     INSERT INTO ${schema}.secret_path (kind, pattern, path, erases, declared_by)
         VALUES (declare_secret.kind, declare_secret.pattern, declare_secret.path, may_erase, caller) ON CONFLICT DO NOTHING;
+    is_new := FOUND;
     -- Every part holds all paths in its heap. The limit leaves out those that erase, so a writer cannot keep a part from starting.
-    IF FOUND AND NOT may_erase AND (SELECT count(*) FROM ${schema}.secret_path s WHERE NOT s.erases) > 10000 THEN
+    IF is_new AND NOT may_erase AND (SELECT count(*) FROM ${schema}.secret_path s WHERE NOT s.erases) > 10000 THEN
         RAISE program_limit_exceeded USING MESSAGE = 'declare_secret: 10000 paths that only hide are stored already',
             HINT = 'Remove some with forget_secret.';
     END IF;
@@ -34,6 +37,7 @@ BEGIN
     -- Also for a stored path. An engine may have read the table while the first declaration waited for a standby.
     PERFORM ${schema}.write_message('tailrace.secret', convert_to(json_build_object(
         'schema', ${schema_text}::text, 'kind', kind, 'pattern', pattern, 'path', path, 'erases', may_erase)::text, 'UTF8'));
+    RETURN is_new;
 END
 $sql$;
 

@@ -656,8 +656,8 @@ public final class ConfigKeys {
             ValueType.TEXT,
             "",
             "The directory with a schema file for each event name and version: a path, which may be"
-                    + " relative to the working directory, or `classpath:contracts`. Give the directory to every"
-                    + " process, because the schema files also mark which fields are secret.");
+                    + " relative to the working directory, or `classpath:contracts`. The files can also mark"
+                    + " which fields are secret.");
     public static final ConfigKey<Boolean> CONTRACTS_ROUNDING = key(
             "contracts.rounding",
             ValueType.BOOLEAN,

@@ -30,7 +30,7 @@ public final class SecretPaths {
     public static final SecretPaths EVERYTHING = of(List.of("$", "headers.*"));
 
     /** In characters. It leaves most of {@link HeaderName#MAX_DELIVERY_BYTES} to a row's error. */
-    private static final int MAX_HEADER_LENGTH = 2_000;
+    private static final int MAX_HEADER_LENGTH = 4_000;
 
     private static final BoundedCache<String, SecretPaths> BY_HEADER = new BoundedCache<>(1_024);
 

@@ -32,6 +32,7 @@ import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
+import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionTemplate;
 
@@ -262,8 +263,13 @@ public class TailraceTemplate {
         });
         SecretDeclaration declaration = secrets;
         return Objects.requireNonNull(jdbc.execute((Connection connection) -> {
-            if (declaration != null) {
-                declaration.precede(connection);
+            if (declaration != null && declaration.precede(connection)) {
+                TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
+                    @Override
+                    public void afterCommit() {
+                        declaration.onCommitted();
+                    }
+                });
             }
             return statement.doInConnection(connection);
         }));
