@@ -40,9 +40,9 @@ public final class SecretMask {
     /** A library may quote only the start of a long value. From this length on, such a start is recognized. */
     private static final int MIN_START_LENGTH = 16;
 
-    /** PostgreSQL's JDBC driver writes the failed statement of a batch with its parameters, in English, Japanese or Russian. */
+    /** PostgreSQL's JDBC driver writes the failed statement of a batch with its parameters, in the JVM's language. */
     private static final Pattern BATCH_STATEMENT = Pattern.compile(
-            "((?:Batch entry|バッチ|Пакетный запрос) \\S+ ).*?(?= (?:was aborted|はアボートしました|прерван): |\\z)",
+            "((?:Batch entry|バッチ|Пакетный запрос|배치 항목) \\S+ ).*?(?= (?:was aborted|はアボートしました|прерван|이\\(가\\) 중단되었습니다): |\\z)",
             Pattern.DOTALL);
 
     /** The start of what follows a database's message, and quotes values. */
