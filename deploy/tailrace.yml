@@ -3,13 +3,13 @@
 namespace: shop
 
 source:
+  # The container of docker-compose.yml, which has no TLS. For any other host, delete sslmode, so that it is verified.
   host: postgres
+  sslmode: disable
   port: 5432
   database: shop
   user: tailrace
   password: ${TAILRACE_DB_PASSWORD}
-  # No TLS inside this network.
-  sslmode: disable
 
 kafka:
   bootstrap-servers: kafka:19092

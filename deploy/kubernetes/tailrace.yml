@@ -1,4 +1,4 @@
-# Configuration of all pods. docs/run/production.md has the keys for TLS and for Kafka's login.
+# Configuration of all pods. docs/run/production.md has the keys for Kafka's TLS and login.
 namespace: shop
 
 source:
@@ -7,6 +7,8 @@ source:
   # From the Secret. New connections read the password again, so it can be rotated without a restart.
   user: ${file:/run/secrets/tailrace/username}
   password: ${file:/run/secrets/tailrace/password}
+  # The server must have TLS. Unless the JVM trusts its authority, add that authority to the Secret and name it here.
+  # sslrootcert: /run/secrets/tailrace/ca.crt
 
 kafka:
   bootstrap-servers: kafka:9092

@@ -116,7 +116,6 @@ public final class DevConfig {
                   port: %d
                   database: app
                   user: postgres
-                  sslmode: disable
                 kafka:
                   bootstrap-servers: 127.0.0.1:%d
                 topics:

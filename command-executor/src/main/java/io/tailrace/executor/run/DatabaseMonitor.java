@@ -73,7 +73,7 @@ public final class DatabaseMonitor implements AutoCloseable {
     /**
      * Runs the first check. An unreachable database is retried in the background.
      *
-     * @throws StartRefused if the database is reachable but does not meet the executor's requirements
+     * @throws StartRefused if the database is reachable, but cannot be verified or does not meet the executor's requirements
      */
     public void start() {
         long millis = LOGIN_CHECK_INTERVAL.toMillis();
@@ -86,6 +86,10 @@ public final class DatabaseMonitor implements AutoCloseable {
             }
             setState(State.READY, "");
         } catch (SQLException e) {
+            if (ConnectFailure.findIn(e).filter(ConnectFailure::isUnverified).isPresent()) {
+                setState(State.FAILED, describe(e));
+                throw new StartRefused(describe(e));
+            }
             markDown(e);
         }
     }

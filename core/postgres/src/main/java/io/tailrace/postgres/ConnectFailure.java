@@ -11,6 +11,7 @@ import java.net.UnknownHostException;
 import java.security.GeneralSecurityException;
 import java.security.cert.CertificateException;
 import java.sql.SQLException;
+import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.Optional;
@@ -40,9 +41,19 @@ public final class ConnectFailure extends SQLException {
                     + " otherwise check source.properties.options";
     private static final String POOLER_FIX =
             "give the engine PostgreSQL's own address in source.host and source.port; the other parts may use the pooler";
+    private static final String NO_TLS_FIX =
+            "turn on ssl in the server, and name its authority's PEM file in source.sslrootcert unless the JVM trusts it;"
+                    + " or, on a network that you trust, set source.sslmode to disable";
+    private static final String AUTHORITY_FIX =
+            "set source.sslrootcert to the PEM file of the authority that signed the server's certificate, which must not have"
+                    + " expired; or, on a network that you trust, set source.sslmode to require instead";
+    private static final String HOST_NAME_FIX =
+            "set source.host to a name in the server's certificate; or name its authority's PEM file in source.sslrootcert,"
+                    + " and set source.sslmode to verify-ca";
 
     private final String reason;
     private boolean pooler;
+    private boolean unverified;
 
     private ConnectFailure(SourceConfig source, String reason, String state, @Nullable Throwable cause) {
         super("PostgreSQL at %s:%s %s".formatted(source.host(), source.port(), reason), state, cause);
@@ -70,6 +81,11 @@ public final class ConnectFailure extends SQLException {
     /** Whether an engine's session was refused because the address is a pooler's. */
     public boolean isPooler() {
         return pooler;
+    }
+
+    /** Whether the server has not proved who it is, and so has got no login. */
+    public boolean isUnverified() {
+        return unverified;
     }
 
     static ConnectFailure pooler(SourceConfig source, String evidence) {
@@ -109,7 +125,10 @@ public final class ConnectFailure extends SQLException {
                 ? fixForServer(state, errorText, source, user)
                 : fixForDriver(state, errorText, error);
         if (fix != null) {
-            return refused(source, user, error, fix);
+            ConnectFailure failure = refused(source, user, error, fix);
+            failure.unverified =
+                    List.of(NO_TLS_FIX, AUTHORITY_FIX, HOST_NAME_FIX).contains(fix);
+            return failure;
         }
         String reason;
         if (hasCause(error, UnknownHostException.class)) {
@@ -162,7 +181,7 @@ public final class ConnectFailure extends SQLException {
 
     private static @Nullable String fixForDriver(String state, String errorText, SQLException error) {
         if (errorText.contains("PgjdbcHostnameVerifier")) {
-            return "set source.host to a name in the server's certificate, or source.sslmode to verify-ca";
+            return HOST_NAME_FIX;
         }
         if (errorText.matches(".*(SSL key|SSL certificate|private key|KeyManager|keystore).*")
                 || (hasCause(error, SSLException.class)
@@ -170,10 +189,10 @@ public final class ConnectFailure extends SQLException {
             return CLIENT_KEY_FIX;
         }
         if (hasCause(error, CertificateException.class) || hasCause(error, FileNotFoundException.class)) {
-            return "set source.sslrootcert to the PEM file of the authority that signed the server's certificate, which must not have expired";
+            return AUTHORITY_FIX;
         }
         if (state.equals("08004") && hasMessage(error, "The server does not support SSL.")) {
-            return "turn on ssl in the server, or lower source.sslmode";
+            return NO_TLS_FIX;
         }
         if (state.equals("08004") && errorText.toLowerCase(Locale.ROOT).contains("passwor")) {
             return PASSWORD_FIX;

@@ -21,6 +21,7 @@ import org.jspecify.annotations.Nullable;
 import org.postgresql.Driver;
 import org.postgresql.core.BaseConnection;
 import org.postgresql.ds.PGSimpleDataSource;
+import org.postgresql.ssl.DefaultJavaSSLFactory;
 
 /**
  * Opens PostgreSQL connections to one source database, with the timeouts and settings of one {@link SessionPurpose}. Secret
@@ -241,7 +242,9 @@ public final class Sessions {
         // An empty value would override the driver's default, such as the password file.
         login.values().removeIf(String::isEmpty);
         if (login.remove("sslrootcert", "system")) {
-            login.put("sslfactory", "org.postgresql.ssl.DefaultJavaSSLFactory");
+            // The driver's own class where it suffices, because the driver may be unable to load Tailrace's.
+            boolean hasClientKey = login.containsKey("sslkey") || login.containsKey("sslcert");
+            login.put("sslfactory", (hasClientKey ? ClientKeyFactory.class : DefaultJavaSSLFactory.class).getName());
         }
         return login;
     }

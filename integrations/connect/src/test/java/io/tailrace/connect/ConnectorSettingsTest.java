@@ -24,6 +24,11 @@ class ConnectorSettingsTest {
         assertThat(config.slot()).isEqualTo("tailrace_shop_shop");
         assertThat(config.outbox().mode().name()).isEqualTo(mode);
         assertThat(config.http().enabled()).isTrue();
+
+        Map<String, String> moved = shipped(file);
+        moved.put("tailrace.source.host", "db.invalid");
+        assertThat(new ConnectorSettings(moved).config(Map.of()).source().sslMode())
+                .isEqualTo("verify-full");
     }
 
     @ParameterizedTest

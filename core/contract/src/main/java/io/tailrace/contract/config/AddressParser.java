@@ -9,6 +9,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * Parses and validates configured host names, database names and broker addresses. Recognizes common mistakes, such as
@@ -33,11 +34,19 @@ final class AddressParser {
     /** The driver accepts a list of hosts; the key {@code port} applies to the last one. */
     private static final Pattern ENDS_IN_PORT = Pattern.compile("(.*,)?(\\[.*]|[^:,]*):[^:,]*");
 
+    private static final Pattern LOOPBACK =
+            Pattern.compile("(?i)::1|(localhost|127(\\.(25[0-5]|2[0-4]\\d|1?\\d?\\d)){3}|\\[::1])(:\\d+)?");
+
     private static final Pattern BROKER = Pattern.compile("(?:([\\w+.-]+)://)?([\\w.%:\\[\\]-]*:(\\d{1,5}))/?");
     private static final Set<String> SECURE_PROTOCOLS = Set.of("SSL", "SASL_SSL", "SASL_PLAINTEXT");
     private static final int MAX_PORT = 65_535;
 
     private AddressParser() {}
+
+    /** Whether each host of a list is a loopback address. Resolves no names, so that a file means the same everywhere. */
+    static boolean isLoopback(String hosts) {
+        return Stream.of(hosts.split(",", -1)).allMatch(LOOPBACK.asMatchPredicate());
+    }
 
     private static String parseHost(String text, String urlError) throws InvalidValueException {
         String host = text.strip();

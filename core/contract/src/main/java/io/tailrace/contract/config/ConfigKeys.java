@@ -79,13 +79,13 @@ public final class ConfigKeys {
             ValueType.TEXT,
             "The role's password. Write `${file:/path}` to keep the password out of the configuration."
                     + " Each login reads the file again, so rotating the password needs no restart.");
-    static final ConfigKey<String> SOURCE_SSL_MODE = add(ConfigKey.of(
-                    "source.sslmode",
-                    ValueType.oneOf(List.of("disable", "allow", "prefer", "require", "verify-ca", "verify-full")),
-                    "prefer",
-                    "Whether connections use TLS and verify the server, as in libpq. The default verifies nothing, so"
-                            + " use `verify-full` on a network that you do not trust.")
-            .unless(FROM_POOL));
+    static final ConfigKey<String> SOURCE_SSL_MODE = optional(
+            "source.sslmode",
+            ValueType.oneOf(List.of("disable", "allow", "prefer", "require", "verify-ca", "verify-full")),
+            "verify-full, but prefer for a loopback address without `sslrootcert`",
+            "Whether connections use TLS and verify the server, as in libpq. Without this setting and"
+                    + " `sslrootcert`, the JVM's authorities verify a server on another host. An address from Spring's"
+                    + " DataSource keeps that DataSource's mode.");
     static final List<ConfigKey<String>> SOURCE_TLS = List.of(
             key(
                     "source.sslrootcert",

@@ -28,7 +28,7 @@ public record ConsoleConfig(
                 throw new IllegalArgumentException("a password in console.users is empty; set it or remove the user");
             }
         });
-        if (!isLoopback(host) && users.isEmpty()) {
+        if (!AddressParser.isLoopback(host) && users.isEmpty()) {
             throw new IllegalArgumentException(
                     "a console on a host other than a loopback address needs users; add console.users, or set console.host to 127.0.0.1");
         }
@@ -41,11 +41,6 @@ public record ConsoleConfig(
 
     /** Returns whether only this machine can connect. */
     public boolean isLocal() {
-        return isLoopback(host);
-    }
-
-    /** Resolves no names, so that a file is valid on every machine or on none. */
-    private static boolean isLoopback(String host) {
-        return host.matches("(?i)localhost|127(\\.(25[0-5]|2[0-4]\\d|1?\\d?\\d)){3}|::1|\\[::1]");
+        return AddressParser.isLoopback(host);
     }
 }

@@ -59,6 +59,13 @@ final class SourceConfigReader {
             // Secret stores may rotate the user together with the password.
             properties.put("user", section.secret("user", user.get()));
         }
+        boolean isRemote =
+                !AddressParser.isLoopback(section.value(ConfigKeys.SOURCE_HOST).orElse("localhost"));
+        // A factory of the user's own has its own authorities.
+        if (isRemote && !section.has("sslmode") && !properties.containsKey("sslfactory")) {
+            properties.putIfAbsent("sslrootcert", Secret.of("system"));
+        }
+        String defaultMode = isRemote || properties.containsKey("sslrootcert") ? "verify-full" : "prefer";
         ConfigSection tablesSection = section.section("tables");
         Value<TableNames> tables = tablesSection.build(() -> new TableNames(
                 tablesSection.get(ConfigKeys.SOURCE_SCHEMA),
@@ -73,7 +80,7 @@ final class SourceConfigReader {
                 section.secret("password", section.get(ConfigKeys.SOURCE_PASSWORD)),
                 section.derive(
                         ConfigKeys.SOURCE_SSL_MODE,
-                        effectiveSslMode(section.get(ConfigKeys.SOURCE_SSL_MODE), properties)),
+                        effectiveSslMode(section.get(ConfigKeys.SOURCE_SSL_MODE, defaultMode), properties)),
                 tables.get(),
                 properties));
     }
@@ -113,10 +120,6 @@ final class SourceConfigReader {
                     "sslrootcert has no effect with sslmode " + mode + ": set sslmode to verify-full or verify-ca");
         }
         boolean system = rootCertificate.reveal().equals("system");
-        if (system && properties.containsKey("sslkey")) {
-            throw new IllegalArgumentException(
-                    "sslrootcert: system cannot be combined with sslkey: name the authority's PEM file");
-        }
         // Public authorities issue certificates to any party, so the host name must be verified too.
         return system ? "verify-full" : mode.equals("require") ? "verify-ca" : mode;
     }

@@ -111,6 +111,10 @@ public final class SpringConnections {
                 properties.putIfAbsent(name, value);
             }
         }
+        if (source.getOrDefault("sslrootcert", "").equals("")) {
+            // The driver's default, with which the application itself connects.
+            source.putIfAbsent("sslmode", "prefer");
+        }
         source.put("properties", properties);
         root.put("source", source);
     }

@@ -50,6 +50,7 @@ class ConnectionsTest {
                 .run(context -> {
                     var config = context.getBean(TailraceConfig.class);
                     assertThat(config.source().host()).isEqualTo("other.invalid");
+                    assertThat(config.source().sslMode()).isEqualTo("verify-full");
                     assertThat(config.source().password().reveal()).isEmpty();
                     assertThat(config.kafka()).isEqualTo(new KafkaConfig("other.invalid:1", Map.of()));
                 });

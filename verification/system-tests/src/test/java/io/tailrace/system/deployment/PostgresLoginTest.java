@@ -22,6 +22,7 @@ import io.tailrace.testkit.ChildJvm;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -70,11 +71,13 @@ class PostgresLoginTest {
                         host all postgres,owner 127.0.0.1/32 trust
                         hostssl all certified 127.0.0.1/32 cert
                         host all app,app2 127.0.0.1/32 scram-sha-256
+                        host all plain 127.0.0.1/32 password
                         """))
                 .start();
         server.createDatabase("shop");
         execute(
                 "CREATE ROLE certified LOGIN SUPERUSER; CREATE ROLE app LOGIN SUPERUSER PASSWORD 'one'; CREATE ROLE owner LOGIN");
+        execute("CREATE ROLE plain LOGIN SUPERUSER PASSWORD 'one'");
         migrate(config());
     }
 
@@ -95,6 +98,43 @@ class PostgresLoginTest {
             assertThat(cli.awaitLine("PostgreSQL at", TIMEOUT))
                     .contains("no password", "source.password")
                     .doesNotContain("Is it running?");
+        }
+    }
+
+    /** The server would ask for the password in clear text, and say that it is wrong. */
+    @Test
+    void serverOnAnotherHostGetsNoPasswordUnlessItIsVerified() throws Exception {
+        String login = ", user: plain, password: wrong";
+        int withoutTls = stack.postgres().port();
+        assertUnverified(onAnotherHost("host: db.test, port: " + withoutTls + login, false, "run", "engine"));
+        assertUnverified(onAnotherHost("host: db.test, port: " + server.port() + login, false, "db", "migrate"));
+        assertUnverified(onAnotherHost("host: other.test, port: " + server.port() + login, true, "db", "check"));
+    }
+
+    @Test
+    void authoritiesOfTheJvmVerifyEachConnectionOfAnEngine() throws Exception {
+        // This role may log in only over TLS, and with its certificate.
+        String certified =
+                ", user: certified, sslcert: '%s', sslkey: '%s'".formatted(path("both.crt"), path("both.key"));
+        for (String login : List.of(", user: plain, password: one", certified)) {
+            try (ChildJvm engine =
+                    onAnotherHost("host: db.test, port: " + server.port() + login, true, "run", "engine")) {
+                engine.awaitLine("-> READY", TIMEOUT);
+                engine.terminate();
+                engine.awaitExit(TIMEOUT);
+            }
+        }
+    }
+
+    @Test
+    void executorRefusesToStartWithAServerThatItCannotVerify() {
+        TailraceConfig config = config("sslrootcert", "system", "sslmode", "verify-full");
+        // The first handshake of a JVM can take longer than the executor waits for a connection.
+        assertRefused(config, "source.sslrootcert");
+        try (Part executor = PipelineStage.EXECUTOR.create(config)) {
+            assertThatThrownBy(executor::start)
+                    .isInstanceOf(StartRefused.class)
+                    .hasMessageContainingAll("source.sslrootcert", "source.sslmode");
         }
     }
 
@@ -127,6 +167,8 @@ class PostgresLoginTest {
     @Test
     void unsupportedSettingsAreRejectedByName() {
         assertThatThrownBy(() -> config(
+                        "sslmode",
+                        "prefer",
                         "sslrootcert",
                         path("both.crt"),
                         "properties",
@@ -192,6 +234,34 @@ class PostgresLoginTest {
         // An upgrade creates no slot.
         execute("ALTER ROLE owner NOREPLICATION");
         migrate(config);
+    }
+
+    /** Runs the command line in a JVM that resolves two names of other hosts to this machine. */
+    private static ChildJvm onAnotherHost(String source, boolean trusted, String verb, String argument)
+            throws IOException {
+        String file = write("another-host.yml", """
+                namespace: %s
+                source: {database: shop, %s}
+                kafka: {bootstrap-servers: "%s"}
+                topics: {partitions: 1, replication: 1, min-insync-replicas: 1}
+                http: {enabled: false}
+                """.formatted(stack.namespace(), source, stack.bootstrapServers()));
+        ChildJvm.Builder java = ChildJvm.of(ChildPart.MAIN_CLASS)
+                .property("logback.configurationFile", "logback.xml")
+                .property("jdk.net.hosts.file", write("hosts", "127.0.0.1 localhost db.test other.test\n"))
+                .heap("384m");
+        if (trusted) {
+            java.property("javax.net.ssl.trustStore", path("trusted.jks"));
+        }
+        return java.arguments(verb, argument, "--config", file).start();
+    }
+
+    private static void assertUnverified(ChildJvm process) {
+        try (process) {
+            assertThat(process.awaitExit(TIMEOUT)).isNotZero();
+            assertThat(process.awaitLine("source.sslrootcert", TIMEOUT)).contains("source.sslmode");
+            assertThat(process.output()).noneMatch(line -> line.contains("password authentication failed"));
+        }
     }
 
     private static void assertRefused(TailraceConfig config, String... fragments) {
@@ -265,12 +335,19 @@ class PostgresLoginTest {
                 "-storepass",
                 STORE_PASSWORD));
         command.addAll(
-                List.of("-genkeypair -alias user -keyalg RSA -dname CN=certified -ext san=ip:127.0.0.1".split(" ")));
+                List.of("-genkeypair -alias user -keyalg RSA -dname CN=certified -ext san=ip:127.0.0.1,dns:db.test"
+                        .split(" ")));
         assertThat(new ProcessBuilder(command).start().waitFor()).isZero();
         KeyStore store = KeyStore.getInstance(files.resolve("both.p12").toFile(), STORE_PASSWORD.toCharArray());
         byte[] key = store.getKey("user", STORE_PASSWORD.toCharArray()).getEncoded();
         write("both.crt", pem("CERTIFICATE", store.getCertificate("user").getEncoded()));
         write("both.key", pem("PRIVATE KEY", key));
+        KeyStore authorities = KeyStore.getInstance("JKS");
+        authorities.load(null, null);
+        authorities.setCertificateEntry("authority", store.getCertificate("user"));
+        try (OutputStream out = Files.newOutputStream(files.resolve("trusted.jks"))) {
+            authorities.store(out, STORE_PASSWORD.toCharArray());
+        }
         Files.write(Path.of(write("both.pk8", "")), key);
     }
 
