@@ -171,8 +171,9 @@ final class EngineRun {
                 () -> ended.complete("the publication or a partition was altered and is checked again"));
         topicWatch = topics.watch(ids, () -> ended.complete("a topic was deleted, so the topics are checked again"));
         progress.dueTimes().continueAt(last);
-        startStream(rawProducer, from, maxRecordBytes, facts);
-        dueHeartbeats = new DueHeartbeats(source.scheduledCommands(), progress, config.slot()).start();
+        String heartbeatQuery = source.heartbeatQuery();
+        startStream(rawProducer, from, maxRecordBytes, facts, heartbeatQuery);
+        dueHeartbeats = new DueHeartbeats(source.scheduledCommands(heartbeatQuery), progress, config.slot()).start();
         // Otherwise the engine of an idle database would not be ready before the next periodic heartbeat.
         source.writeHeartbeat();
         LOG.info(
@@ -295,7 +296,8 @@ final class EngineRun {
         return from;
     }
 
-    private void startStream(RawProducer rawProducer, WalPosition from, int maxRecordBytes, SourceState facts)
+    private void startStream(
+            RawProducer rawProducer, WalPosition from, int maxRecordBytes, SourceState facts, String heartbeatQuery)
             throws SQLException {
         BatchPublisher batchPublisher = new BatchPublisher(
                 new ChangeMapper(
@@ -318,7 +320,7 @@ final class EngineRun {
                 config.slot(),
                 config.publication(),
                 CommittedOffsetStore.class.getName(),
-                source.heartbeatQuery());
+                heartbeatQuery);
 
         if (amongStandbys) {
             DebeziumSettings.confirmNothing(settings);

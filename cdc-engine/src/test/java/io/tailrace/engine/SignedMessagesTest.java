@@ -5,14 +5,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.tailrace.contract.Health;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.record.OutboxMode;
 import io.tailrace.engine.publish.BatchListener;
 import io.tailrace.engine.publish.BatchListener.PublishStep;
+import io.tailrace.engine.publish.EngineTopics;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import io.tailrace.testkit.TopicReader;
+import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Clock;
 import java.util.List;
@@ -124,6 +127,43 @@ class SignedMessagesTest {
                     .containsExactly("1", "2", "3");
             assertThat(registry.get("tailrace.engine.restarts").counter().count())
                     .isPositive();
+        }
+    }
+
+    /** A recovery proposes to begin at the time before which no open transaction has written. */
+    @Test
+    void forgedHeartbeatsDoNotHideAnOpenTransaction(Stack stack) throws Exception {
+        EngineFixture.migrate(stack);
+        String content = "'%s ' || pg_current_xact_id()"
+                .formatted(EngineFixture.config(stack).slot());
+        String heartbeat = "SELECT pg_logical_emit_message(true, 'tailrace.heartbeat', %s) FROM tailrace.message_key";
+        String unsigned = heartbeat.formatted(content);
+        String replayed = heartbeat.formatted(content + " || ' ' || encode(sha256(key || sha256(convert_to(" + content
+                + ", 'UTF8')) || 'tailrace.heartbeat 1'), 'hex')");
+        // An engine of an earlier release has left this one.
+        stack.execute(unsigned);
+        EngineTopics topics = new EngineTopics(EngineFixture.config(stack));
+        try (EngineFixture fixture = new EngineFixture(stack, OutboxMode.MESSAGE).started();
+                Connection open = stack.connect()) {
+            fixture.awaitState(Health.State.READY);
+            open.setAutoCommit(false);
+            EngineFixture.query(open, "SELECT pg_current_xact_id()");
+            awaitEmitted(fixture);
+            long before = Long.parseLong(
+                    EngineFixture.query(stack, "SELECT ceil(extract(epoch FROM clock_timestamp()) * 1000)"));
+
+            for (String forged : List.of(unsigned, unsigned, unsigned, replayed, replayed, replayed)) {
+                stack.execute(forged);
+            }
+            awaitEmitted(fixture);
+
+            assertThat(topics.lastPosition(topics.ids()).orElseThrow().history().openSinceMs())
+                    .isLessThanOrEqualTo(before);
+            assertThat(fixture.registry
+                            .get("tailrace.engine.messages.refused")
+                            .counter()
+                            .count())
+                    .isZero();
         }
     }
 

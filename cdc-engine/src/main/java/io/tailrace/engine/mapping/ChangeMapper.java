@@ -80,7 +80,8 @@ public final class ChangeMapper {
         this.controlMapper = new ControlMapper(settings, warnings, signatures);
         this.messageMapper = new MessageMapper(settings, warnings, signatures);
         // A heartbeat of release 0.1.0 has only the slot.
-        this.heartbeat = Pattern.compile(Pattern.quote(settings.slot()) + "(?: ([0-9]{1,18}))?");
+        this.heartbeat =
+                Pattern.compile("(" + Pattern.quote(settings.slot()) + "(?: ([0-9]{1,18}))?)(?: ([0-9a-f]{64}))?");
     }
 
     /** Maps a change. Never throws because of a row's content. */
@@ -173,11 +174,13 @@ public final class ChangeMapper {
 
     private MappedChange mapHeartbeat(WalLocation location, byte[] content) {
         Matcher matcher = heartbeat.matcher(new String(content, StandardCharsets.UTF_8));
-        if (!matcher.matches()) {
+        if (!matcher.matches()
+                || !signatures.admitsHeartbeat(
+                        matcher.group(1), Objects.requireNonNullElse(matcher.group(3), ""), location)) {
             return new MappedChange(location, ChangeType.OTHER, Optional.empty());
         }
         OptionalLong oldest =
-                matcher.group(1) == null ? OptionalLong.empty() : OptionalLong.of(Long.parseLong(matcher.group(1)));
+                matcher.group(2) == null ? OptionalLong.empty() : OptionalLong.of(Long.parseLong(matcher.group(2)));
         return new MappedChange(location, ChangeType.HEARTBEAT, Optional.empty(), oldest);
     }
 

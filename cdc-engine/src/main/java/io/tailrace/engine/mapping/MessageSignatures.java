@@ -4,6 +4,7 @@ import io.tailrace.contract.record.Bytes;
 import io.tailrace.engine.debezium.WalLocation;
 import io.tailrace.engine.source.MessageKeys;
 import io.tailrace.engine.source.MessageKeys.Policy;
+import io.tailrace.engine.source.SourceDatabase;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
@@ -15,7 +16,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Decides whether the SQL function {@code write_message} wrote a WAL message. That function writes the signature as a
- * message of its own just before. A restart reads a transaction from its beginning, so the two are never parted.
+ * message of its own just before. A restart reads a transaction from its beginning, so the two are never parted. A
+ * heartbeat contains its signature instead, because any other message would count as a row in the engine's position.
  *
  * <p>A message is refused only by a policy that was read after its commit, so a stale one never refuses a genuine
  * message. Not thread-safe: each run has its own instance.
@@ -57,11 +59,7 @@ public final class MessageSignatures {
     boolean admits(String prefix, byte[] content, WalLocation location) {
         byte[] sent = signature;
         signature = new byte[0];
-        Policy known = policyFor(location.commitMicros());
-        if (passes(known, sent, prefix, content, location)) {
-            return true;
-        }
-        if (known.readAt() <= location.commitMicros() && passes(read(), sent, prefix, content, location)) {
+        if (isGenuine(sent, prefix, content, location)) {
             return true;
         }
         onRefusal.run();
@@ -75,6 +73,24 @@ public final class MessageSignatures {
                     location.txId());
         }
         return false;
+    }
+
+    /** A refused heartbeat is neither counted nor logged, because engines of earlier releases write such ones. */
+    boolean admitsHeartbeat(String text, String signatureText, WalLocation location) {
+        byte[] sent = signatureText.getBytes(StandardCharsets.UTF_8);
+        byte[] content = text.getBytes(StandardCharsets.UTF_8);
+        Policy known = policy;
+        // Rows would otherwise wait for a new connection every 10 s. A replaced key is noticed at the next heartbeat.
+        return (known != null
+                        && known.key() != null
+                        && passes(known, sent, SourceDatabase.HEARTBEAT_PREFIX, content, location))
+                || isGenuine(sent, SourceDatabase.HEARTBEAT_PREFIX, content, location);
+    }
+
+    private boolean isGenuine(byte[] sent, String prefix, byte[] content, WalLocation location) {
+        Policy known = policyFor(location.commitMicros());
+        return passes(known, sent, prefix, content, location)
+                || (known.readAt() <= location.commitMicros() && passes(read(), sent, prefix, content, location));
     }
 
     private Policy policyFor(long commitMicros) {

@@ -49,6 +49,16 @@ public final class SourceDatabase {
                 substring(current_setting('tailrace.max_message_bytes', true) FROM '[0-9]{1,9}')::int)
             WHERE started_at IS NULL""";
 
+    private static final String HEARTBEAT = """
+            SELECT pg_logical_emit_message(true, '%s', (SELECT concat_ws(' ', content, %s) \
+            FROM concat('%s ', pg_snapshot_xmin(pg_current_snapshot())) AS content)), \
+            set_config('synchronous_commit', 'local', true)""";
+
+    /** As in the SQL function {@code write_message}. The key stays in the server, because others may see a statement's text. */
+    private static final String HEARTBEAT_SIGNATURE = """
+            (SELECT encode(sha256(key || sha256(convert_to(content, 'UTF8')) \
+            || convert_to('%s ' || pg_current_xact_id()::xid::text, 'UTF8')), 'hex') FROM %s)""";
+
     private static final Duration TERMINATE_TIMEOUT = Duration.ofSeconds(3);
 
     private static final String SERVER_QUERY = """
@@ -277,24 +287,33 @@ public final class SourceDatabase {
     }
 
     /**
-     * Returns the statement that writes a heartbeat with the slot name and the oldest open transaction. The message is
-     * transactional, so its commit advances the slot. The commit does not wait for standbys: an unavailable one would
-     * block the WAL reader and leave waiting backends behind.
+     * Returns the statement that writes a heartbeat with the slot name, the oldest open transaction and a signature. The
+     * message is transactional, so its commit advances the slot. The commit does not wait for standbys: an unavailable one
+     * would block the WAL reader and leave waiting backends behind.
      */
-    public String heartbeatQuery() {
-        return ("SELECT pg_logical_emit_message(true, '%s', '%s ' || pg_snapshot_xmin(pg_current_snapshot())::text),"
-                        + " set_config('synchronous_commit', 'local', true)")
-                .formatted(HEARTBEAT_PREFIX, preflight.slotName());
+    public String heartbeatQuery() throws SQLException {
+        try (Connection connection = connections.openSql(applicationName)) {
+            return heartbeatQuery(connection);
+        }
+    }
+
+    /** A schema without the view has no key, and its engine needs no signature. */
+    private String heartbeatQuery(Connection connection) throws SQLException {
+        String view = preflight.tables().qualified("message_signing");
+        String signature = Sql.isTrue(connection, "SELECT has_table_privilege(to_regclass(?), 'SELECT')", view)
+                ? HEARTBEAT_SIGNATURE.formatted(HEARTBEAT_PREFIX, view)
+                : "NULL";
+        return HEARTBEAT.formatted(HEARTBEAT_PREFIX, signature, preflight.slotName());
     }
 
     public void writeHeartbeat() throws SQLException {
         try (Connection connection = connections.openSql(applicationName)) {
-            Sql.run(connection, heartbeatQuery());
+            Sql.run(connection, heartbeatQuery(connection));
         }
     }
 
-    public ScheduledCommands scheduledCommands() {
-        return new ScheduledCommands(connections, applicationName, preflight.tables(), heartbeatQuery());
+    public ScheduledCommands scheduledCommands(String heartbeatQuery) {
+        return new ScheduledCommands(connections, applicationName, preflight.tables(), heartbeatQuery);
     }
 
     record ServerIdentity(String systemId, int timeline) {}
