@@ -1,8 +1,9 @@
 # Runs PostgreSQL, Kafka, Tailrace and Prometheus on one machine, for evaluation.
 #
+#   (umask 077 && set -C && echo "TAILRACE_DB_PASSWORD=$(openssl rand -hex 16)" > .env)
 #   docker compose up --build
 #
-# Nothing is replicated, so a disk failure loses data. Do not reuse these passwords.
+# Nothing is replicated, so a disk failure loses data.
 name: tailrace
 
 services:
@@ -27,7 +28,7 @@ services:
     environment:
       POSTGRES_DB: shop
       POSTGRES_USER: tailrace
-      POSTGRES_PASSWORD: ${TAILRACE_DB_PASSWORD:-local-only}
+      POSTGRES_PASSWORD: ${TAILRACE_DB_PASSWORD:?write it to .env, as docs/run/install.md shows}
     ports:
       - "127.0.0.1:5432:5432"
     volumes:
@@ -83,7 +84,7 @@ services:
     build: .
     command: ["db", "migrate", "--config", "/etc/tailrace/tailrace.yml"]
     environment:
-      TAILRACE_DB_PASSWORD: ${TAILRACE_DB_PASSWORD:-local-only}
+      TAILRACE_DB_PASSWORD: ${TAILRACE_DB_PASSWORD:?write it to .env, as docs/run/install.md shows}
     volumes:
       - ./deploy/tailrace.yml:/etc/tailrace/tailrace.yml:ro
     mem_limit: 1g
@@ -98,7 +99,7 @@ services:
     pull_policy: never
     command: ["run", "engine", "--config", "/etc/tailrace/tailrace.yml"]
     environment:
-      TAILRACE_DB_PASSWORD: ${TAILRACE_DB_PASSWORD:-local-only}
+      TAILRACE_DB_PASSWORD: ${TAILRACE_DB_PASSWORD:?write it to .env, as docs/run/install.md shows}
     volumes:
       - ./deploy/tailrace.yml:/etc/tailrace/tailrace.yml:ro
     # The heap gets half of this.
@@ -121,7 +122,7 @@ services:
     pull_policy: never
     command: ["run", "router", "--config", "/etc/tailrace/tailrace.yml"]
     environment:
-      TAILRACE_DB_PASSWORD: ${TAILRACE_DB_PASSWORD:-local-only}
+      TAILRACE_DB_PASSWORD: ${TAILRACE_DB_PASSWORD:?write it to .env, as docs/run/install.md shows}
       # Static group membership: keep this id and the state volume together across restarts.
       # To add a router, add a service with its own id and volume.
       TAILRACE_INSTANCE_ID: router-1
@@ -146,7 +147,7 @@ services:
     pull_policy: never
     command: ["run", "executor", "--config", "/etc/tailrace/tailrace.yml"]
     environment:
-      TAILRACE_DB_PASSWORD: ${TAILRACE_DB_PASSWORD:-local-only}
+      TAILRACE_DB_PASSWORD: ${TAILRACE_DB_PASSWORD:?write it to .env, as docs/run/install.md shows}
     volumes:
       - ./deploy/tailrace.yml:/etc/tailrace/tailrace.yml:ro
       # Jars with command handlers. Commands wait until their handler is deployed.

@@ -1,6 +1,6 @@
 import pg from 'pg'
 
-// Reads PGHOST, PGPORT, PGDATABASE and PGUSER.
+// Reads PGHOST, PGPORT, PGDATABASE, PGUSER and PGPASSWORD.
 const pool = new pg.Pool({ connectionTimeoutMillis: 5000 })
 // Without these listeners, a lost connection would end the process.
 pool.on('error', () => {})

@@ -7,7 +7,7 @@ import pg from 'pg'
 setTimeout(() => assert.fail('The events did not arrive. Check `tailrace status`.'), 120_000).unref()
 
 const order = `order-${randomUUID()}`
-const database = new pg.Client() // reads PGHOST, PGPORT, PGDATABASE and PGUSER
+const database = new pg.Client() // reads PGHOST, PGPORT, PGDATABASE, PGUSER and PGPASSWORD
 await database.connect()
 for (const [status, outcome] of [['placed', 'COMMIT'], ['cancelled', 'ROLLBACK'], ['paid', 'COMMIT']]) {
   await database.query('BEGIN')

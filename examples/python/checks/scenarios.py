@@ -16,7 +16,7 @@ from django.db import transaction
 from jobqueue import cancel, enqueue, state_of
 from jobqueue.client import select
 
-from .servers import PROXY_TIMEOUT, WORKER_TIMEOUT, Servers, as_administrator
+from .servers import PASSWORD, PROXY_TIMEOUT, WORKER_TIMEOUT, Servers, as_administrator
 
 servers = Servers()
 
@@ -209,7 +209,7 @@ class Scenarios(unittest.TestCase):
         with servers.stock_postgres() as port:
             stock = {"port": port, "dbname": "postgres"}
             self.assertEqual(as_administrator("SHOW wal_level", **stock), ("replica",))
-            as_administrator("CREATE ROLE django LOGIN CREATEDB", **stock)
+            as_administrator(f"CREATE ROLE django LOGIN CREATEDB PASSWORD '{PASSWORD}'", **stock)
             as_administrator("CREATE DATABASE shop OWNER django", **stock)
             variables = {"PGPORT": str(port), "PGDATABASE": "shop", "DJANGO_SETTINGS_MODULE": "shop.settings"}
             servers.manage("migrate", **variables)

@@ -22,6 +22,8 @@ TAILRACE = os.environ["TAILRACE"]
 
 class NginxTemplate(string.Template):
     delimiter = "@"
+# The generated password of dev also serves the check's role and its second PostgreSQL.
+PASSWORD = os.environ["PGPASSWORD"]
 
 
 def free_port():
@@ -63,7 +65,7 @@ class Servers:
         script = self.run(TAILRACE, "db", "script", "--only", "tables").stdout
         (self.folder / "jobqueue/migrations/tailrace.sql").write_text(script, encoding="utf-8")
         # As in production, the application has only the rights that --grant-to gives.
-        as_administrator("CREATE ROLE django LOGIN; CREATE SCHEMA AUTHORIZATION django")
+        as_administrator(f"CREATE ROLE django LOGIN PASSWORD '{PASSWORD}'; CREATE SCHEMA AUTHORIZATION django")
         self.run(TAILRACE, "db", "migrate", "--grant-to", "django")
         self.start("executor", TAILRACE, "run", "executor", "--config", "tailrace.yml")
         self.manage("migrate")
@@ -101,7 +103,11 @@ class Servers:
                 os.chown(data, 65534, 65534)
                 unprivileged = ["setpriv", "--reuid=65534", "--regid=65534", "--clear-groups"]
             control = [*unprivileged, f"{programs}/pg_ctl", "--pgdata", data]
-            self.run(*control, "init", "-o", "--username=postgres --encoding=UTF8 --no-locale --no-sync", cwd=data)
+            with tempfile.NamedTemporaryFile("w") as password:
+                print(PASSWORD, file=password, flush=True)
+                os.chown(password.name, os.stat(data).st_uid, -1)
+                login = f"--username=postgres --auth=scram-sha-256 --pwfile={password.name}"
+                self.run(*control, "init", "-o", f"{login} --encoding=UTF8 --no-locale --no-sync", cwd=data)
             self.run(*control, "start", "--log", f"{data}/log", "-o", f"-p {port} -h 127.0.0.1 -k {data}", cwd=data)
             try:
                 yield port

@@ -11,7 +11,7 @@ DEFAULT_AUTO_FIELD = "django.db.models.BigAutoField"
 TIME_ZONE = "UTC"
 USE_TZ = True
 
-# The defaults are those of `tailrace dev`.
+# The defaults are those of `tailrace dev`. The driver reads the password from the file that PGPASSFILE names.
 DATABASES = {
     "default": {
         "ENGINE": "django.db.backends.postgresql",

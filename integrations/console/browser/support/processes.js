@@ -50,9 +50,13 @@ export async function startTailrace(args, ready, environment = {}) {
 
 export const startConsole = (config) => startTailrace(['console', '--config', config], /^(http:\S+)\n/m);
 
-/** Runs `tailrace dev` with the configuration and the compiled handlers of a directory. */
-export const startDev = (directory, environment = {}) =>
-  startTailrace(['dev', '--data', directory], /^Console +(http:\S+)\n/m, {TAILRACE_CLASSPATH: `${directory}/handlers`, ...environment});
+/** Runs `tailrace dev` with the configuration and the compiled handlers of a directory. Puts its password into the environment. */
+export async function startDev(directory, environment = {}) {
+  const dev = await startTailrace(['dev', '--data', directory], /^Console +(http:\S+)\n/m, {TAILRACE_CLASSPATH: `${directory}/handlers`, ...environment});
+  const [, port, , , password] = fs.readFileSync(`${directory}/pgpass`, 'utf8').split(/[:\n]/);
+  process.env[`PASSWORD_${port}`] = password;
+  return dev;
+}
 
 export function temporaryDirectory() {
   const directory = fs.mkdtempSync(`${os.tmpdir()}/tailrace-browser-`);

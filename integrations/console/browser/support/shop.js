@@ -27,7 +27,7 @@ export const COMMANDS = [...DEAD.map(([name]) => name), 'billing.charge', 'expor
 export const sql = (text, ...values) => sqlOn(process.env.SHOP_PORT, text, ...values);
 
 export async function sqlOn(port, text, ...values) {
-  const client = new pg.Client({host: '127.0.0.1', port, database: 'shop', user: 'postgres', ssl: false});
+  const client = new pg.Client({host: '127.0.0.1', port, database: 'shop', user: 'postgres', password: process.env[`PASSWORD_${port}`], ssl: false});
   await client.connect();
   try {
     return (await client.query(text, values)).rows;

@@ -1,6 +1,7 @@
 package io.tailrace.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.sun.net.httpserver.HttpServer;
 import io.tailrace.broker.client.AdminCalls;
@@ -21,6 +22,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.sql.Connection;
+import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
@@ -60,6 +62,7 @@ class DevTest {
             String deadLetterId = awaitDeadLetter("too-large");
             assertUnfixedReplayFailsAgain(deadLetterId);
             assertListOutput();
+            assertClosedToOthers(dev);
             browser = ConsoleBrowser.open(dev.awaitLine("Console     http", TIMEOUT));
             assertThat(browser.get("/").statusCode()).isEqualTo(200);
             execute(ReleasedJson.ROWS);
@@ -97,7 +100,6 @@ class DevTest {
                 .start()) {
             dev.awaitLine("Ctrl-C stops it.", START_TIMEOUT);
             assertThat(dev.output())
-                    .anyMatch(line -> line.contains("Every user of this machine"))
                     .anyMatch(line -> line.contains("tailrace verify --config"))
                     .noneMatch(line -> line.contains("Handlers registered"));
 
@@ -126,7 +128,7 @@ class DevTest {
         endpoint.start();
         Path file = Files.writeString(data.resolve("tailrace.yml"), """
                 namespace: dev
-                source: {host: 127.0.0.1, port: %d, database: app, user: postgres}
+                source: {host: 127.0.0.1, port: %d, database: app, user: postgres, password: another}
                 kafka: {bootstrap-servers: "127.0.0.1:%d"}
                 router: {state-directory: '%s'}
                 http: {enabled: false}
@@ -155,6 +157,18 @@ class DevTest {
         } finally {
             endpoint.stop(0);
         }
+    }
+
+    private void assertClosedToOthers(ChildJvm dev) {
+        String password = config().source().password().current();
+        String url = config().source().jdbcUrl();
+        assertThatThrownBy(() ->
+                        DriverManager.getConnection(url, "postgres", "postgres").close())
+                .hasMessageContaining("password authentication failed");
+        assertThat(data.resolve(".gitignore")).hasContent("*");
+        assertThat(dev.output())
+                .anyMatch(line -> line.matches("PostgreSQL  PGPASSFILE='.*/pgpass' psql .*"))
+                .noneMatch(line -> line.contains(password));
     }
 
     private void assertInvalidRowIsNotReplayed(String deadLetterId) {

@@ -3,7 +3,6 @@ package io.tailrace.cli.demo;
 import io.tailrace.cli.demo.DemoSummary.ObservedResults;
 import io.tailrace.cli.demo.DemoTopicObserver.ObservedRecord;
 import io.tailrace.cli.demo.ShopDatabase.Effect;
-import io.tailrace.cli.dev.DevVerb;
 import io.tailrace.cli.runtime.ClassList;
 import io.tailrace.cli.runtime.GracefulShutdown;
 import io.tailrace.cli.runtime.RunningConsole;
@@ -123,7 +122,6 @@ final class Demo {
                             .postgres()
                             .psqlLine(stack.config().source().database()));
             progress.accept("Kafka: " + stack.config().kafka().bootstrapServers());
-            progress.accept(DevVerb.SECURITY_WARNING);
             progress.accept("Console: " + console.url());
             for (int order = DemoScenario.ORDERS; !shutdown.isRequestedWithin(POLL_INTERVAL); order++) {
                 shop.writeFurtherOrder(connection, order);

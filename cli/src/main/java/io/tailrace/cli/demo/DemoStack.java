@@ -36,7 +36,7 @@ record DemoStack(Path directory, LocalServers servers, TailraceConfig config, Ru
     /** A typical configuration, except for the short intervals. */
     private static final String CONFIG = """
             namespace: shop
-            source: {host: 127.0.0.1, port: %d, database: shop, user: postgres, sslmode: disable}
+            source: {host: 127.0.0.1, port: %d, database: shop, user: postgres, password: '%s', sslmode: disable}
             kafka: {bootstrap-servers: '%s'}
             topics: {partitions: 4, replication: 1, min-insync-replicas: 1}
             engine: {heartbeat-interval: 1s}
@@ -59,7 +59,7 @@ record DemoStack(Path directory, LocalServers servers, TailraceConfig config, Ru
         LocalServers servers = null;
         try {
             servers = LocalServers.start(
-                    EmbeddedPostgres.builder().port(ports.postgres())::startForThisJvm,
+                    EmbeddedPostgres.builder().ownPassword().port(ports.postgres())::startForThisJvm,
                     EmbeddedBroker.builder()
                             .dataDirectory(directory.resolve("kafka"))
                             .port(ports.kafka()),
@@ -86,7 +86,8 @@ record DemoStack(Path directory, LocalServers servers, TailraceConfig config, Ru
     }
 
     private static TailraceConfig config(Path directory, DemoPorts ports, EmbeddedPostgres postgres, String kafka) {
-        String text = CONFIG.formatted(postgres.port(), kafka, DevConfig.stateDirectory(directory));
+        String text =
+                CONFIG.formatted(postgres.port(), postgres.password(), kafka, DevConfig.stateDirectory(directory));
         return ConfigFile.read("demo", text + DemoSchedule.CONFIG + DemoLimit.CONFIG + ports.consoleConfig());
     }
 

@@ -27,7 +27,8 @@ record ShopDatabase(SqlRunner runner) {
     record Effect(UUID commandId, String name, String customer, int sequence) {}
 
     ShopDatabase(SourceConfig source) {
-        this(new SqlRunner(source.jdbcUrl() + "&user=" + source.user()));
+        this(new SqlRunner(source.jdbcUrl() + "&user=" + source.user() + "&password="
+                + source.password().reveal()));
     }
 
     Connection connect() throws SQLException {

@@ -25,7 +25,6 @@ import java.io.PrintWriter;
 import java.io.Writer;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.sql.SQLException;
@@ -42,8 +41,9 @@ import org.slf4j.LoggerFactory;
  * The child process in which {@code tailrace-spring-boot-dev} runs PostgreSQL, Kafka, engine, router and console.
  *
  * <p>The argument is the data directory; without one, the data is temporary. The application writes its settings to
- * standard input as one line of JSON. When all runs, this process prints {@code ready}, the ports of PostgreSQL and Kafka,
- * and the console's URL with its token. It stops at the end of its input, which also comes when the application is killed.
+ * standard input as one line of JSON. This process prints {@code login}, PostgreSQL's password and the file that keeps it.
+ * When all runs, it prints {@code ready}, the ports of PostgreSQL and Kafka, and the console's URL with its token. It stops
+ * at the end of its input, which also comes when the application is killed.
  */
 public final class ApplicationStack {
 
@@ -93,6 +93,8 @@ public final class ApplicationStack {
                 RunningConsole console = RunningConsole.startForDevelopment(config, data)) {
             stack.requireMigrated();
             new PipelineTopics(config).createMissing();
+            out.println("login %s %s"
+                    .formatted(stack.postgres().password(), stack.postgres().passwordFile()));
             String ready = "ready %d %d %s"
                     .formatted(stack.postgres().port(), stack.broker().port(), console.url());
             return new TailraceService(config, parts, jars, ConfigOption.of(file))
@@ -109,9 +111,7 @@ public final class ApplicationStack {
 
     private static FileChannel openLockFile(Path data) {
         try {
-            if (!Files.isDirectory(data)) {
-                Files.writeString(Files.createDirectories(data).resolve(".gitignore"), "*\n");
-            }
+            DataDirectory.protect(data);
             return FileChannel.open(data.resolve("lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
         } catch (IOException e) {
             throw new StartRefused(

@@ -101,7 +101,7 @@ public final class DevConfig {
     }
 
     private static boolean databaseExists(EmbeddedPostgres postgres, String database) throws SQLException {
-        return new SqlRunner(postgres.jdbcUrl())
+        return new SqlRunner(postgres.jdbcUrlWithPassword("postgres"))
                 .texts("SELECT datname FROM pg_database")
                 .contains(database);
     }
@@ -116,6 +116,7 @@ public final class DevConfig {
                   port: %d
                   database: app
                   user: postgres
+                  # Tailrace reads the password from the file pgpass beside this one.
                 kafka:
                   bootstrap-servers: 127.0.0.1:%d
                 topics:

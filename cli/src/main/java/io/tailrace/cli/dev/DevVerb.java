@@ -4,6 +4,7 @@ import io.tailrace.broker.topic.PipelineTopics;
 import io.tailrace.cli.options.ConfigOption;
 import io.tailrace.cli.output.ExitCodes;
 import io.tailrace.cli.output.ProgramName;
+import io.tailrace.cli.output.TerminalWriter;
 import io.tailrace.cli.output.VerbFailedException;
 import io.tailrace.cli.runtime.ClassList;
 import io.tailrace.cli.runtime.GracefulShutdown;
@@ -25,7 +26,6 @@ import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.sql.SQLException;
@@ -43,7 +43,7 @@ import picocli.CommandLine.Option;
             "Run PostgreSQL, Kafka and all parts of Tailrace on this machine, without Docker, until Ctrl-C.",
             "Data is kept across restarts. Other verbs use this stack by default when run in the same directory.",
             "The first start writes the ports to tailrace.yml in the data directory. To change them later, edit that file.",
-            DevVerb.SECURITY_WARNING
+            "PostgreSQL's password is generated, and kept in the file pgpass there. Verbs find it by themselves."
         },
         footer = {
             "  tailrace dev",
@@ -56,9 +56,6 @@ import picocli.CommandLine.Option;
             "  tailrace status --config /tmp/shop/tailrace.yml"
         })
 public final class DevVerb extends Verb {
-
-    public static final String SECURITY_WARNING =
-            "Every user of this machine can reach both servers without a password, and run programs as you through PostgreSQL.";
 
     @Option(
             names = "--no-executor",
@@ -102,6 +99,9 @@ public final class DevVerb extends Verb {
                     noExecutor ? EnumSet.of(PartType.ENGINE, PartType.ROUTER) : EnumSet.allOf(PartType.class);
             HandlerJars jars = new OfflineStartChecks(yaml).verify(parts, true);
             MonitoringServer.requireFreePort(config.http());
+            if (ownFile != null) {
+                DataDirectory.linkPassword(data, yaml, config.source().port());
+            }
             TailraceService service = new TailraceService(config, parts, jars, ConfigOption.of(yaml));
             try (LocalServers stack = startServers(data, yaml, config, shutdown);
                     RunningConsole console = RunningConsole.startForDevelopment(config, data)) {
@@ -129,9 +129,8 @@ public final class DevVerb extends Verb {
 
     private FileChannel openLockFile() {
         try {
-            // Some versions of createDirectories refuse a link to a directory.
-            Path data = Files.isDirectory(directory) ? directory : Files.createDirectories(directory);
-            return FileChannel.open(data.resolve("lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+            DataDirectory.protect(directory);
+            return FileChannel.open(directory.resolve("lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
         } catch (IOException e) {
             throw new VerbFailedException("Cannot write to %s: %s. Specify a writable directory with --data."
                     .formatted(directory.toAbsolutePath(), TextFile.describeError(e)));
@@ -176,11 +175,10 @@ public final class DevVerb extends Verb {
                 Console     %s
                 PostgreSQL  %s
                 JDBC        %s
+                Password    export %s
                 Kafka       kcat -b %s -L
                 Metrics     %s
                 Executor    %s
-
-                %s
 
                 Commit an event:
                   %s -c "INSERT INTO tailrace.outbox (event_name, ordering_key, payload) VALUES ('sales.order-placed', 'order-1', '{\\"total\\": 42}')"
@@ -196,7 +194,11 @@ public final class DevVerb extends Verb {
                 ownFile == null ? data : data + " and " + yaml,
                 console,
                 psql,
-                stack.postgres().jdbcUrl(config.source().database()),
+                // Other output may go to a log.
+                out instanceof TerminalWriter
+                        ? stack.postgres().jdbcUrlWithPassword(config.source().database())
+                        : stack.postgres().jdbcUrl(config.source().database()),
+                stack.postgres().passwordVariable(),
                 kafka,
                 metricsAddress(config.http()),
                 noExecutor
@@ -204,7 +206,6 @@ public final class DevVerb extends Verb {
                         : ownFile == null
                                 ? "runs the handlers in $TAILRACE_CLASSPATH; for webhooks, start with --config <file>"
                                 : "runs the file's webhooks, and the handlers in $TAILRACE_CLASSPATH",
-                SECURITY_WARNING,
                 psql,
                 kafka,
                 namespace,

@@ -6,6 +6,7 @@ import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.embedded.EmbeddedBroker;
 import io.tailrace.embedded.EmbeddedPostgres;
 import io.tailrace.embedded.EmbeddedStack;
+import io.tailrace.runtime.config.DevPassword;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.HashSet;
@@ -29,8 +30,16 @@ public final class LocalServers implements AutoCloseable {
     /** Starts on the configured ports, with the data in the subdirectories {@code postgres} and {@code kafka}. */
     static LocalServers start(
             Path data, TailraceConfig config, EmbeddedBroker.Builder broker, GracefulShutdown shutdown) {
+        if (System.getenv("PGPASSFILE") == null) {
+            // For handlers that open their own connections.
+            System.getProperties()
+                    .putIfAbsent(
+                            DevPassword.DRIVER_PROPERTY,
+                            DataDirectory.passwordFile(data).toString());
+        }
         EmbeddedPostgres.Builder postgres = EmbeddedPostgres.builder()
                 .dataDirectory(data.resolve("postgres"))
+                .ownPassword(DataDirectory.passwordFile(data))
                 .port(config.source().port())
                 .stopOnExit(false);
         broker.dataDirectory(data.resolve("kafka")).port(DevConfig.kafkaPort(config));

@@ -53,12 +53,16 @@ class TailraceServiceTest {
     void logsWhereItsSettingsCameFrom(Stack stack, @TempDir Path directory) throws Exception {
         Path path = Files.writeString(directory.resolve("tailrace.yml"), """
                 namespace: %s
-                source: {host: 127.0.0.1, port: %d, database: %s, user: postgres, password: s3cret}
+                source: {host: 127.0.0.1, port: %d, database: %s, user: postgres, password: '%s'}
                 kafka: {bootstrap-servers: "%s"}
                 topics: {partitions: 1, replication: auto}
                 http: {enabled: false}
                 """.formatted(
-                        stack.namespace(), stack.postgres().port(), stack.database(), stack.bootstrapServers()));
+                        stack.namespace(),
+                        stack.postgres().port(),
+                        stack.database(),
+                        stack.postgres().password(),
+                        stack.bootstrapServers()));
         ConfigOption file = ConfigOption.of(path);
         TailraceService service = new TailraceService(file.read(), Set.of(PartType.EXECUTOR), HandlerJars.NONE, file);
         Logger log = (Logger) LoggerFactory.getLogger("io.tailrace");
@@ -80,6 +84,6 @@ class TailraceServiceTest {
                         "source.password=*** (file: %s, line 2)".formatted(path),
                         "executor.workers=8 (default)",
                         "topics.replication=1 (fitted: the Kafka cluster)")
-                .doesNotContain("s3cret", "Code has built");
+                .doesNotContain(stack.postgres().password(), "Code has built");
     }
 }

@@ -57,6 +57,6 @@ class PermitsAfterCrashTest {
     }
 
     private static Connection connect(EmbeddedPostgres postgres) throws SQLException {
-        return DriverManager.getConnection(postgres.jdbcUrl("postgres"), "postgres", "");
+        return DriverManager.getConnection(postgres.jdbcUrl());
     }
 }

@@ -2,22 +2,29 @@ package io.tailrace.embedded;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFileAttributes;
 import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.nio.file.attribute.UserPrincipal;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Creates and deletes the data and cache directories of embedded servers. */
 public final class Directories {
+
+    private static final Logger LOG = LoggerFactory.getLogger(Directories.class);
 
     private static final Set<PosixFilePermission> OWNER_ONLY = PosixFilePermissions.fromString("rwx------");
 
@@ -66,6 +73,45 @@ public final class Directories {
             return directory;
         } catch (IOException e) {
             throw new EmbeddedStartException("Cannot create the directory " + directory + ": " + e, e);
+        }
+    }
+
+    /**
+     * Closes a directory that holds servers' data to other users. Only warns where that is impossible, as on a file system
+     * without modes, because PostgreSQL refuses such a place by itself.
+     */
+    public static void closeToOthers(Path directory) {
+        try {
+            Files.setPosixFilePermissions(
+                    directory, PosixFilePermissions.fromString(PostgresCommand.privateMode(directory)));
+        } catch (IOException | UnsupportedOperationException e) {
+            LOG.warn("Other users may be able to read {}, because its mode cannot be set: {}", directory, e.toString());
+        }
+    }
+
+    /** Adds the patterns that are missing to the directory's {@code .gitignore}. */
+    public static void ignoreInGit(Path directory, List<String> patterns) {
+        Path file = directory.resolve(".gitignore");
+        try {
+            String text = Files.exists(file) ? Files.readString(file, StandardCharsets.ISO_8859_1) : "";
+            List<String> missing = new ArrayList<>(patterns);
+            missing.removeAll(text.lines().toList());
+            if (!missing.isEmpty()) {
+                String added = (text.isEmpty() || text.endsWith("\n") ? "" : "\n") + String.join("\n", missing) + "\n";
+                Files.writeString(file, added, StandardOpenOption.CREATE, StandardOpenOption.APPEND);
+            }
+        } catch (IOException e) {
+            LOG.warn("Keep {} out of Git yourself, because {} cannot be written: {}", patterns, file, e.toString());
+        }
+    }
+
+    /** Creates an empty file that only its owner may read, where the file system has modes. */
+    static Path createPrivateFile(Path file) throws IOException {
+        try {
+            return Files.createFile(
+                    file, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
+        } catch (UnsupportedOperationException noModes) {
+            return Files.createFile(file);
         }
     }
 

@@ -10,7 +10,10 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -18,25 +21,36 @@ import org.slf4j.LoggerFactory;
  * Runs a PostgreSQL server on the loopback address, configured for logical decoding. Commits are durable, as crash
  * tests require. The server ends with this JVM, even if that is killed.
  *
- * <p>The superuser is {@code postgres}, without a password. Thread-safe.
+ * <p>Every login needs a password, and there is no Unix socket. The superuser {@code postgres} gets a generated one.
+ * Unless the server has {@linkplain Builder#ownPassword() its own}, the JDBC driver finds that password by itself, in
+ * this JVM and in a {@code JavaProcess}. Thread-safe.
  */
 public final class EmbeddedPostgres extends EmbeddedServer {
 
     private static final Logger LOG = LoggerFactory.getLogger(EmbeddedPostgres.class);
     private static final String SUPERUSER = "postgres";
+    private static final String INVALID_PASSWORD = "28P01";
     private static final int START_TIMEOUT_SECONDS = 300;
     private static final int FAST_STOP_TIMEOUT_SECONDS = 8;
 
     private final String version;
     private final Path binDirectory;
     private final PostgresWatchdog watchdog;
+    private final Path passwordFile;
+    private final boolean sharesPassword;
+    private @Nullable PostgresPassword password;
     private boolean running;
+
+    /** Until the first start of existing data, which may be a restored copy, or in which a user has changed the password. */
+    private boolean mayHaveOtherPassword;
 
     private EmbeddedPostgres(Builder builder, Path binDirectory) {
         super("PostgreSQL", "tailrace-postgres-", builder);
         this.version = builder.version;
         this.binDirectory = binDirectory;
         this.watchdog = new PostgresWatchdog(binDirectory.resolve("pg_ctl"), data, !builder.hasDataDirectory());
+        this.passwordFile = Objects.requireNonNullElse(builder.passwordFile, data.resolve(PostgresPassword.FILE_NAME));
+        this.sharesPassword = builder.sharesPassword;
     }
 
     /** Defaults: a free port, a temporary data directory, stopped at the latest when the JVM exits. */
@@ -49,6 +63,8 @@ public final class EmbeddedPostgres extends EmbeddedServer {
         private String version = PostgresBinaries.version();
         private Supplier<Path> programs =
                 () -> PostgresBinaries.directory(version, PostgresBinaries.class.getClassLoader());
+        private @Nullable Path passwordFile;
+        private boolean sharesPassword = true;
 
         private Builder() {
             settings.put("wal_level", "logical");
@@ -79,6 +95,18 @@ public final class EmbeddedPostgres extends EmbeddedServer {
             this.version = value;
             this.programs = () -> binDirectory;
             return this;
+        }
+
+        /** Leaves the JDBC driver's password file alone. The caller passes {@link #password()} with each login. */
+        public Builder ownPassword() {
+            this.sharesPassword = false;
+            return this;
+        }
+
+        /** Like {@link #ownPassword()}, and keeps the password in this file instead of the data directory. */
+        public Builder ownPassword(Path file) {
+            this.passwordFile = file.toAbsolutePath().normalize();
+            return ownPassword();
         }
 
         /** A server setting, as in {@code postgresql.conf}; replaces the default of the same name. */
@@ -115,7 +143,7 @@ public final class EmbeddedPostgres extends EmbeddedServer {
         }
     }
 
-    /** JDBC URL of a database, as superuser. */
+    /** JDBC URL of a database, as superuser. It has no password. */
     public String jdbcUrl(String database) {
         return "jdbc:postgresql://127.0.0.1:" + port() + "/" + database + "?user=" + SUPERUSER;
     }
@@ -125,9 +153,29 @@ public final class EmbeddedPostgres extends EmbeddedServer {
         return jdbcUrl("postgres");
     }
 
-    /** Returns the shell command that opens a database in psql. */
+    /** Like {@link #jdbcUrl(String)}, with the password, so keep it out of logs and command lines. */
+    public String jdbcUrlWithPassword(String database) {
+        return jdbcUrl(database) + "&password=" + password();
+    }
+
+    /** The superuser's password, which has only letters and digits. */
+    public String password() {
+        return login().text;
+    }
+
+    /** The file with the password, for {@code PGPASSFILE}. */
+    public Path passwordFile() {
+        return passwordFile;
+    }
+
+    /** Returns the shell command that opens a database in psql. It names the password's file. */
     public String psqlLine(String database) {
-        return "psql postgresql://" + SUPERUSER + "@127.0.0.1:" + port() + "/" + database;
+        return passwordVariable() + " psql postgresql://" + SUPERUSER + "@127.0.0.1:" + port() + "/" + database;
+    }
+
+    /** Returns the shell's assignment of {@code PGPASSFILE}. */
+    public String passwordVariable() {
+        return "PGPASSFILE='" + passwordFile.toString().replace("'", "'\\''") + "'";
     }
 
     /** Creates an empty database unless it exists. */
@@ -135,7 +183,7 @@ public final class EmbeddedPostgres extends EmbeddedServer {
         if (!name.matches("[A-Za-z0-9_]{1,63}")) {
             throw new IllegalArgumentException("Database name must be 1 to 63 letters, digits or underscores: " + name);
         }
-        try (Connection connection = DriverManager.getConnection(jdbcUrl());
+        try (Connection connection = DriverManager.getConnection(jdbcUrl(), SUPERUSER, password());
                 Statement statement = connection.createStatement();
                 var found = statement.executeQuery("SELECT 1 FROM pg_database WHERE datname = '" + name + "'")) {
             if (!found.next()) {
@@ -170,6 +218,9 @@ public final class EmbeddedPostgres extends EmbeddedServer {
 
     @Override
     public synchronized void close() {
+        if (password != null) {
+            password.release();
+        }
         super.close();
         // After a failed stop, the watchdog still has work to do.
         if (!running) {
@@ -177,14 +228,28 @@ public final class EmbeddedPostgres extends EmbeddedServer {
         }
     }
 
+    /**
+     * The server never listens with a rule that needs no password. The steps can be repeated, so the next start completes
+     * whatever a kill has left.
+     */
     @Override
     void prepareData() {
-        Path versionFile = data.resolve("PG_VERSION");
-        if (!Files.exists(versionFile)) {
+        boolean isNew = !Files.exists(data.resolve("PG_VERSION"));
+        if (isNew) {
             initialise();
-            return;
+        } else {
+            takeOver();
         }
-        String found = read(versionFile).strip();
+        PostgresPassword.requireIn(data);
+        password = new PostgresPassword(passwordFile, sharesPassword);
+        if (isNew || !password.wasKept) {
+            setPassword();
+        }
+        mayHaveOtherPassword = !isNew && password.wasKept;
+    }
+
+    private void takeOver() {
+        String found = read(data.resolve("PG_VERSION")).strip();
         String expected = PostgresBinaries.majorVersion(version);
         if (!found.equals(expected)) {
             throw new EmbeddedStartException("The data in " + data + " were made by PostgreSQL " + found
@@ -207,8 +272,8 @@ public final class EmbeddedPostgres extends EmbeddedServer {
                         data.toString(),
                         "-U",
                         SUPERUSER,
-                        "-A",
-                        "trust",
+                        // Replaced before the first start.
+                        "--auth=trust",
                         "-E",
                         "UTF8",
                         "--locale=C",
@@ -218,10 +283,39 @@ public final class EmbeddedPostgres extends EmbeddedServer {
             throw new EmbeddedStartException(
                     "Cannot create a PostgreSQL data directory in " + data + ":\n" + result.output());
         }
+        Directories.ignoreInGit(data, List.of("*"));
+    }
+
+    /** Runs the stopped server in single-user mode, in which it listens nowhere and asks for no login. */
+    private void setPassword() {
+        StalePidFile.deleteIfStale(data);
+        List<String> arguments = new ArrayList<>(List.of("--single", "-D", data.toString()));
+        settings.forEach((name, value) -> arguments.add("--" + name + "=" + value));
+        arguments.addAll(List.of(
+                "--exit_on_error=on", "--synchronous_commit=local", "--default_transaction_read_only=off", "postgres"));
+        PostgresCommand.Result result =
+                PostgresCommand.run(binDirectory.resolve("postgres"), arguments, Map.of(), login().statement());
+        if (result.exitCode() != 0) {
+            throw new EmbeddedStartException("Cannot set PostgreSQL's password in " + data + ":\n" + result.output());
+        }
+    }
+
+    private boolean refusesPassword() {
+        try {
+            DriverManager.getConnection(jdbcUrl(), SUPERUSER, password()).close();
+            return false;
+        } catch (SQLException e) {
+            return INVALID_PASSWORD.equals(e.getSQLState());
+        }
+    }
+
+    private synchronized PostgresPassword login() {
+        return Objects.requireNonNull(password);
     }
 
     @Override
     void startServer() {
+        login().write(port);
         List<String> options =
                 new ArrayList<>(List.of("-p " + port, "-c listen_addresses=127.0.0.1", "-c unix_socket_directories="));
         settings.forEach((name, value) -> options.add("-c " + name + "=" + value.replace(" ", "\\ ")));
@@ -239,13 +333,25 @@ public final class EmbeddedPostgres extends EmbeddedServer {
                         "-w",
                         "-t",
                         Integer.toString(START_TIMEOUT_SECONDS),
-                        "start"));
+                        "start"),
+                // For a standby or a subscription, which log in to another server.
+                sharesPassword ? Map.of("PGPASSFILE", passwordFile.toString()) : Map.of(),
+                "");
         setRunning(result.exitCode() == 0);
         if (result.exitCode() != 0) {
             throw new EmbeddedStartException("PostgreSQL did not start on port " + port + " in " + data + ":\n"
                     + result.output() + "\n" + lastLines(log));
         }
         LOG.info("PostgreSQL {} started on port {}, data in {}", version, port, data);
+        if (mayHaveOtherPassword) {
+            mayHaveOtherPassword = false;
+            if (refusesPassword()) {
+                LOG.warn("PostgreSQL has another password than the one in {}; setting that one", passwordFile);
+                shutDown();
+                setPassword();
+                startServer();
+            }
+        }
     }
 
     private void shutDown() {

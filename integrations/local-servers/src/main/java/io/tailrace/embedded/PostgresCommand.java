@@ -1,12 +1,14 @@
 package io.tailrace.embedded;
 
 import java.io.IOException;
+import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,14 +27,21 @@ final class PostgresCommand {
     record Result(int exitCode, String output) {}
 
     static Result run(Path program, List<String> arguments) {
-        return run(commandLine(program, arguments));
+        return run(program, arguments, Map.of(), "");
+    }
+
+    /** @param input a few lines for the program's standard input */
+    static Result run(Path program, List<String> arguments, Map<String, String> variables, String input) {
+        return run(commandLine(program, arguments), variables, input);
     }
 
     /** Whether the programs run as {@code nobody}, who must then be able to reach them and their data. */
     static synchronized boolean runsAsNobody() {
         if (asNobody == null) {
-            asNobody =
-                    isRoot() && run(List.of("/bin/sh", "-c", "unshare -U true")).exitCode() != 0;
+            asNobody = isRoot()
+                    && run(List.of("/bin/sh", "-c", "unshare -U true"), Map.of(), "")
+                                    .exitCode()
+                            != 0;
         }
         return asNobody;
     }
@@ -52,6 +61,21 @@ final class PostgresCommand {
         }
     }
 
+    static void handOverFile(Path file) throws IOException {
+        if (runsAsNobody()) {
+            Files.setAttribute(file, "unix:uid", NOBODY);
+        }
+    }
+
+    /** Returns the mode of a directory above the data, which only its owner and the programs may enter. */
+    static String privateMode(Path directory) throws IOException {
+        if (!runsAsNobody()) {
+            return "rwx------";
+        }
+        Files.setAttribute(directory, "unix:gid", NOBODY);
+        return "rwx--x---";
+    }
+
     static List<String> commandLine(Path program, List<String> arguments) {
         List<String> command = new ArrayList<>();
         if (runsAsNobody()) {
@@ -65,17 +89,20 @@ final class PostgresCommand {
         return command;
     }
 
-    private static Result run(List<String> command) {
+    private static Result run(List<String> command, Map<String, String> variables, String input) {
         Path output = null;
         try {
             // Use a file: the server inherits pg_ctl's output and would keep a pipe open forever.
             output = Files.createTempFile("tailrace-postgres-", ".out");
-            Process process = new ProcessBuilder(command)
-                    .redirectErrorStream(true)
-                    .redirectInput(
-                            ProcessBuilder.Redirect.from(Path.of("/dev/null").toFile()))
-                    .redirectOutput(output.toFile())
-                    .start();
+            ProcessBuilder builder =
+                    new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(output.toFile());
+            builder.environment().putAll(variables);
+            Process process = builder.start();
+            try (OutputStream pipe = process.getOutputStream()) {
+                pipe.write(input.getBytes(StandardCharsets.UTF_8));
+            } catch (IOException ended) {
+                // The exit code and the output say why.
+            }
             int exitCode = process.waitFor();
             return new Result(
                     exitCode, Files.readString(output, StandardCharsets.UTF_8).strip());

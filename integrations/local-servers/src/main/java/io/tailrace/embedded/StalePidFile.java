@@ -25,8 +25,9 @@ final class StalePidFile {
             if (!Files.exists(file)) {
                 return;
             }
-            long pid = Long.parseLong(
-                    Files.readString(file).lines().findFirst().orElse("").strip());
+            // The id is negative in single-user mode.
+            long pid = Math.abs(Long.parseLong(
+                    Files.readString(file).lines().findFirst().orElse("").strip()));
             if (isAnotherProcess(pid, data)) {
                 LOG.warn("Process {} is not the PostgreSQL server of {}; deleting the stale postmaster.pid", pid, data);
                 Files.deleteIfExists(file);

@@ -53,7 +53,7 @@ class KilledJvmTest {
                     ? builder.startForThisJvm()
                     : builder.dataDirectory(Path.of(arguments[0])).start();
             postgres.restart();
-            System.out.println(postgres.jdbcUrl() + " " + postgres.dataDirectory());
+            System.out.println(postgres.jdbcUrlWithPassword("postgres") + " " + postgres.dataDirectory());
             System.in.transferTo(System.err);
         }
     }

@@ -65,6 +65,7 @@ public class JavaProcess implements AutoCloseable {
         builder.command().add(System.getProperty("java.home") + "/bin/java");
         builder.command().addAll(arguments);
         builder.environment().put("CLASSPATH", classPath);
+        passPassword(builder);
         if (log == null) {
             builder.redirectErrorStream(true);
         } else {
@@ -79,6 +80,15 @@ public class JavaProcess implements AutoCloseable {
         Thread reader = new Thread(this::readLines, "output of " + name);
         reader.setDaemon(true);
         reader.start();
+    }
+
+    /** Lets a program, such as a JVM or psql, log in to the embedded servers that share this JVM's password. */
+    public static ProcessBuilder passPassword(ProcessBuilder builder) {
+        String file = System.getProperty("org.postgresql.pgpassfile");
+        if (file != null) {
+            builder.environment().put("PGPASSFILE", file);
+        }
+        return builder;
     }
 
     public long pid() {

@@ -14,6 +14,12 @@ import org.jspecify.annotations.Nullable;
 /** Runs SQL on a database. Each call opens its own connection, so calls work again after a server crash. */
 public record SqlRunner(String jdbcUrl) {
 
+    private static final String SHARE_PASSWORD = """
+            DO $$ BEGIN IF current_setting('is_superuser') = 'on' THEN
+                UPDATE pg_authid SET rolpassword = (SELECT rolpassword FROM pg_authid WHERE rolname = 'postgres')
+                WHERE rolcanlogin AND rolpassword IS NULL;
+            END IF; END $$""";
+
     /** Maps the current row of a result. */
     public interface RowMapper<T> {
         T map(ResultSet row) throws SQLException;
@@ -24,12 +30,18 @@ public record SqlRunner(String jdbcUrl) {
         return DriverManager.getConnection(jdbcUrl);
     }
 
-    /** Runs statements in one session, each in its own transaction. */
+    /**
+     * Runs statements in one session, each in its own transaction. A login role that the superuser creates without a
+     * password gets the superuser's, which the driver finds by itself.
+     */
     public void execute(String... statements) throws SQLException {
         try (Connection connection = connect();
                 Statement statement = connection.createStatement()) {
             for (String sql : statements) {
                 statement.execute(sql);
+            }
+            if (String.join(" ", statements).contains("LOGIN")) {
+                statement.execute(SHARE_PASSWORD);
             }
         }
     }

@@ -67,7 +67,7 @@ public final class ConfigFile {
                                 ? name + ", line " + tree.lines().get(key)
                                 : name));
         return ConfigReader.read(tree.root(), tree.lines(), new SystemEnvironment(), origins)
-                .match(config -> config, problems -> {
+                .match(config -> DevPassword.addTo(config, name), problems -> {
                     throw new InvalidConfigException(name, problems);
                 });
     }

@@ -44,7 +44,10 @@ class LifecycleTest {
     void runsOnServiceConnectionsAndRestarts(Stack stack) throws Exception {
         var registry = new SimpleMeterRegistry();
         application(stack, "source: {host: db.invalid, database: d, user: u, sslmode: require}")
-                .withBean(JdbcConnectionDetails.class, () -> new Jdbc(stack.jdbcUrl(), "postgres", ""))
+                .withBean(
+                        JdbcConnectionDetails.class,
+                        () -> new Jdbc(
+                                stack.jdbcUrl(), "postgres", stack.postgres().password()))
                 .withBean(MeterRegistry.class, () -> registry)
                 .run(context -> {
                     var lifecycle = context.getBean(TailraceLifecycle.class);
@@ -66,7 +69,10 @@ class LifecycleTest {
     @Test
     void logsWhereItsSettingsCameFrom(Stack stack) throws Exception {
         var runner = application(stack, "")
-                .withBean(JdbcConnectionDetails.class, () -> new Jdbc(stack.jdbcUrl(), "postgres", "s3cret"))
+                .withBean(
+                        JdbcConnectionDetails.class,
+                        () -> new Jdbc(
+                                stack.jdbcUrl(), "postgres", stack.postgres().password()))
                 .withPropertyValues("spring.datasource.hikari.maximum-pool-size=5", "tailrace.retention.done=2 weeks");
         var log = new ByteArrayOutputStream();
         PrintStream console = System.out;
@@ -82,7 +88,7 @@ class LifecycleTest {
                         "executor.workers=4 (fitted: the DataSource's pool)",
                         "retention.done=2 weeks (spring: test)",
                         "source.password=*** (spring: the DataSource)")
-                .doesNotContain("s3cret", "Code has built");
+                .doesNotContain(stack.postgres().password(), "Code has built");
     }
 
     @Test

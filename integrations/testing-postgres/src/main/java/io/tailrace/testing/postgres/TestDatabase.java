@@ -33,7 +33,7 @@ public final class TestDatabase {
     public static synchronized TestDatabase create() {
         if (!hasTemplate) {
             server().createDatabase(TEMPLATE);
-            new TestDatabase(server().jdbcUrl(TEMPLATE)).migrate(TableNames.DEFAULT);
+            new TestDatabase(server().jdbcUrlWithPassword(TEMPLATE)).migrate(TableNames.DEFAULT);
             hasTemplate = true;
         }
         return copyOf(TEMPLATE);
@@ -51,7 +51,7 @@ public final class TestDatabase {
         return copyOf("template0");
     }
 
-    /** Returns the URL, which includes the superuser's name. No password is needed. */
+    /** Returns the URL, which includes the superuser's name and generated password, so do not log it. */
     public String jdbcUrl() {
         return jdbcUrl;
     }
@@ -75,25 +75,27 @@ public final class TestDatabase {
             SchemaUpdate.of("test").tables(tables).withoutSlot().run(connection);
             TailraceTesting.install(connection);
         } catch (SQLException e) {
-            throw new IllegalStateException("cannot migrate " + jdbcUrl, e);
+            throw new IllegalStateException("cannot migrate the test's database", e);
         }
     }
 
     private static synchronized TestDatabase copyOf(String template) {
         String name = "test_" + ++count;
-        try (Connection connection =
-                        new TestDatabase(server().jdbcUrl()).dataSource().getConnection();
+        try (Connection connection = new TestDatabase(server().jdbcUrlWithPassword("postgres"))
+                        .dataSource()
+                        .getConnection();
                 Statement statement = connection.createStatement()) {
             statement.execute("CREATE DATABASE " + name + " TEMPLATE " + template);
         } catch (SQLException e) {
             throw new IllegalStateException("cannot create the database " + name, e);
         }
-        return new TestDatabase(server().jdbcUrl(name));
+        return new TestDatabase(server().jdbcUrlWithPassword(name));
     }
 
     private static synchronized EmbeddedPostgres server() {
         if (server == null) {
             server = EmbeddedPostgres.builder()
+                    .ownPassword()
                     .setting("fsync", "off")
                     .setting("full_page_writes", "off")
                     // Spring keeps up to 32 contexts, each with its pool.

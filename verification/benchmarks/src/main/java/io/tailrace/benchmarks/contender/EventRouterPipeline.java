@@ -108,7 +108,6 @@ final class EventRouterPipeline implements ContenderPipeline {
         settings.put("database.hostname", ServerAddresses.HOST);
         settings.put("database.port", Integer.toString(servers.postgresPort()));
         settings.put("database.user", ServerAddresses.USER);
-        settings.put("database.password", "");
         settings.put("database.dbname", database.name());
         settings.put("plugin.name", "pgoutput");
         settings.put("slot.name", database.ownership().slot());

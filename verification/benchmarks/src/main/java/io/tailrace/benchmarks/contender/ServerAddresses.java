@@ -7,8 +7,8 @@ import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 
 /**
- * The addresses of a benchmark's local PostgreSQL and broker. The database user is {@code postgres}, without a
- * password.
+ * The addresses of a benchmark's local PostgreSQL and broker. The database user is {@code postgres}, whose
+ * password the driver finds by itself.
  */
 public record ServerAddresses(int postgresPort, String bootstrapServers) {
 

@@ -15,6 +15,7 @@ import io.tailrace.broker.subscription.Enrollment;
 import io.tailrace.broker.subscription.Enrollments;
 import io.tailrace.broker.topic.PartitionHistory;
 import io.tailrace.broker.topic.PartitionHistory.StoredCount;
+import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.Mark;
 import io.tailrace.contract.name.Topics;
@@ -24,6 +25,9 @@ import io.tailrace.executor.handler.EventContext;
 import io.tailrace.executor.handler.EventHandler;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.handler.Result;
+import io.tailrace.postgres.SessionPurpose;
+import io.tailrace.postgres.Sessions;
+import io.tailrace.runtime.config.ConfigFile;
 import io.tailrace.system.fixture.BillingHandler;
 import io.tailrace.system.fixture.ChildPart;
 import io.tailrace.system.fixture.PipelineSettings;
@@ -39,7 +43,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
-import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Clock;
@@ -503,10 +506,9 @@ class RollingUpgradeTest {
     }
 
     private void insert(int n) throws Exception {
-        Matcher port = Pattern.compile("port: (\\d+)").matcher(config());
-        assertThat(port.find()).isTrue();
-        try (Connection connection = DriverManager.getConnection(
-                        "jdbc:postgresql://127.0.0.1:" + port.group(1) + "/app?user=postgres");
+        SourceConfig source =
+                ConfigFile.read(directory.resolve("dev/tailrace.yml")).source();
+        try (Connection connection = Sessions.of(source, SessionPurpose.SCHEMA).open();
                 Statement statement = connection.createStatement()) {
             statement.execute(
                     "INSERT INTO tailrace.outbox (event_name, ordering_key, payload) VALUES ('shop.order', 'k', '" + n

@@ -139,6 +139,10 @@ class ComposeFileTest {
                         .at("/source/password")
                         .asText())
                 .matches(PLACEHOLDER);
+        assertThat(Files.readAllLines(RepositoryFiles.path("docker-compose.yml")))
+                .filteredOn(line -> line.contains("PASSWORD: "))
+                .isNotEmpty()
+                .allMatch(line -> line.contains("PASSWORD: ${TAILRACE_DB_PASSWORD:?"), "has no default");
     }
 
     @Test

@@ -74,7 +74,12 @@ class PodReplacementTest {
         app = TestApplication.create(new SqlRunner(stack.jdbcUrl()));
         files = Map.of(
                 "configMap", Map.of("tailrace.yml", configuration()),
-                "secret", Map.of("username", "postgres", "password", "unused"));
+                "secret",
+                        Map.of(
+                                "username",
+                                "postgres",
+                                "password",
+                                stack.postgres().password()));
         PodProcess migration = new PodProcess(KubernetesWorkload.read("migrate"), "migrate", node, files);
         try {
             int exitCode = migration.awaitExit(TIMEOUT);

@@ -13,6 +13,7 @@ import io.tailrace.contract.name.TableNames;
 import io.tailrace.embedded.EmbeddedPostgres;
 import io.tailrace.postgres.SessionPurpose;
 import io.tailrace.postgres.Sessions;
+import io.tailrace.runtime.config.DevPassword;
 import io.tailrace.schema.Ownership;
 import io.tailrace.schema.Schema;
 import io.tailrace.schema.Scope;
@@ -68,7 +69,7 @@ class PostgresLoginTest {
                 .setting("ssl_ca_file", path("both.crt"))
                 .setting("ssl_key_file", path("both.key"))
                 .setting("hba_file", write("hba", """
-                        host all postgres,owner 127.0.0.1/32 trust
+                        host all postgres,owner 127.0.0.1/32 scram-sha-256
                         hostssl all certified 127.0.0.1/32 cert
                         host all app,app2 127.0.0.1/32 scram-sha-256
                         host all plain 127.0.0.1/32 password
@@ -78,6 +79,10 @@ class PostgresLoginTest {
         execute(
                 "CREATE ROLE certified LOGIN SUPERUSER; CREATE ROLE app LOGIN SUPERUSER PASSWORD 'one'; CREATE ROLE owner LOGIN");
         execute("CREATE ROLE plain LOGIN SUPERUSER PASSWORD 'one'");
+        execute("ALTER ROLE owner PASSWORD '" + server.password() + "'");
+        // The driver stops at the first line that matches, so it finds no password for this role.
+        Path passwords = Path.of(System.getProperty(DevPassword.DRIVER_PROPERTY));
+        Files.writeString(passwords, "*:%s:*:app:\n%s".formatted(server.port(), Files.readString(passwords)));
         migrate(config());
     }
 

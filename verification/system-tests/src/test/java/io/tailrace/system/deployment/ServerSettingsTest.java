@@ -257,7 +257,7 @@ class ServerSettingsTest {
     private static Process startPgBouncer(Stack stack, Path directory, int port) throws IOException {
         Path file = Files.writeString(directory.resolve("pgbouncer.ini"), """
                 [databases]
-                * = host=127.0.0.1 port=%s user=%s
+                * = host=127.0.0.1 port=%s user=%s password=%s
                 [pgbouncer]
                 listen_addr = 127.0.0.1
                 listen_port = %s
@@ -270,6 +270,7 @@ class ServerSettingsTest {
                 """.formatted(
                         stack.postgres().port(),
                         stack.namespace(),
+                        stack.postgres().password(),
                         port,
                         "root".equals(System.getProperty("user.name")) ? "user = nobody" : ""));
         return new ProcessBuilder(PGBOUNCER.toString(), "-q", file.toString())

@@ -9,6 +9,7 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import io.tailrace.embedded.EmbeddedPostgres;
+import io.tailrace.embedded.harness.JavaProcess;
 import io.tailrace.system.fixture.SteeredHandlers.Behaviour;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
@@ -270,7 +271,7 @@ class MajorUpgradeTest {
 
     /** Runs a line with the new version's programs. {@code pg_upgrade} refuses root, as the servers do. */
     private void shell(String line, Map<String, String> variables) throws IOException, InterruptedException {
-        ProcessBuilder shell = new ProcessBuilder("bash", "-o", "pipefail", "-c", line)
+        ProcessBuilder shell = JavaProcess.passPassword(new ProcessBuilder("bash", "-o", "pipefail", "-c", line))
                 .directory(directory.toFile())
                 .redirectErrorStream(true);
         if ("root".equals(System.getProperty("user.name"))) {

@@ -213,7 +213,7 @@ final class SetupDatabase implements AutoCloseable {
             }
             Files.writeString(data.resolve("postgresql.auto.conf"), "ssl = on\nssl_ca_file = 'ca.crt'\n");
         }
-        Files.writeString(data.resolve("pg_hba.conf"), "host all postgres 127.0.0.1/32 trust\n" + rule);
+        Files.writeString(data.resolve("pg_hba.conf"), "host all postgres 127.0.0.1/32 scram-sha-256\n" + rule);
         server.restart();
     }
 

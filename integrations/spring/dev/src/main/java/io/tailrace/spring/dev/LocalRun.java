@@ -181,9 +181,10 @@ final class LocalRun implements ApplicationListener<ApplicationPreparedEvent> {
             LoggingSystem.get(LocalRun.class.getClassLoader()).setLogLevel(FAILURES, LogLevel.DEBUG);
         }
         LOG.info("""
-                Tailrace's local servers run. Every user of this machine can reach them without a password.
+                Tailrace's local servers run.
                   PostgreSQL  %s?user=postgres
+                  Password    in %s
                   Kafka       %s\
-                """.formatted(local.jdbcUrl(), local.kafka()));
+                """.formatted(local.database(), local.login().file(), local.kafka()));
     }
 }

@@ -35,7 +35,8 @@ import org.springframework.util.ResourceUtils;
 /** The application's Tailrace settings, fitted to the local servers in the same way for both processes. Not thread-safe. */
 final class LocalSettings {
     /** The child chooses the ports. */
-    private static final ServersProcess.Addresses UNKNOWN = new ServersProcess.Addresses(1, 1, "");
+    private static final ServersProcess.Addresses UNKNOWN =
+            new ServersProcess.Addresses(1, 1, "", ServersProcess.Login.UNKNOWN);
 
     private final ConfigurableApplicationContext context;
     private final String defaultNamespace;
@@ -145,6 +146,9 @@ final class LocalSettings {
         }
         String port = Integer.toString(local.postgresPort());
         root.put("source", Map.of("host", "127.0.0.1", "port", port, "database", "app", "user", "postgres"));
+        if (!local.login().password().isEmpty()) {
+            SettingsTree.put(root, List.of("source", "password"), local.login().password());
+        }
         for (String key : List.of("name", "tables")) {
             SettingsTree.put(root, List.of("source", key), SettingsTree.get(source, List.of(key)));
         }

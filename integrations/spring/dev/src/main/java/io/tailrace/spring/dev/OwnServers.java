@@ -19,14 +19,10 @@ import org.springframework.util.ClassUtils;
 record OwnServers(Environment environment, ConfigurableListableBeanFactory beans) {
     private static final List<String> URLS = List.of(
             "spring.datasource.url", "spring.datasource.hikari.jdbc-url", "spring.flyway.url", "spring.liquibase.url");
-    private static final List<String> LOGINS = List.of(
-            "spring.datasource.password",
-            "spring.datasource.hikari.username",
-            "spring.datasource.hikari.password",
-            "spring.flyway.user",
-            "spring.flyway.password",
-            "spring.liquibase.user",
-            "spring.liquibase.password");
+    private static final List<String> USERS =
+            List.of("spring.datasource.hikari.username", "spring.flyway.user", "spring.liquibase.user");
+    private static final List<String> PASSWORDS =
+            List.of("spring.datasource.hikari.password", "spring.flyway.password", "spring.liquibase.password");
     private static final List<String> BROKERS = kafkaKeys("bootstrap-servers", "properties.bootstrap.servers");
     private static final List<String> PROTOCOLS = kafkaKeys("security.protocol", "properties.security.protocol");
     private static final List<String> CONNECTION_DETAILS = List.of(
@@ -59,12 +55,24 @@ record OwnServers(Environment environment, ConfigurableListableBeanFactory beans
 
     /** Returns the properties that lead Boot's pool, migration tools and Kafka clients to the local servers. */
     Map<String, Object> replacedBy(ServersProcess.Addresses local) {
+        String password = local.login().password();
         Map<String, Object> properties = new HashMap<>();
         properties.put("spring.datasource.url", local.jdbcUrl());
         properties.put("spring.datasource.username", "postgres");
+        properties.put("spring.datasource.password", password);
         properties.put("spring.datasource.driver-class-name", "org.postgresql.Driver");
         properties.put("spring.kafka.bootstrap-servers", local.kafka());
-        Map.of(URLS, local.jdbcUrl(), LOGINS, "postgres", BROKERS, local.kafka(), PROTOCOLS, "PLAINTEXT")
+        Map.of(
+                        URLS,
+                        local.jdbcUrl(),
+                        USERS,
+                        "postgres",
+                        PASSWORDS,
+                        password,
+                        BROKERS,
+                        local.kafka(),
+                        PROTOCOLS,
+                        "PLAINTEXT")
                 .forEach((keys, value) -> keys.stream().filter(this::isSet).forEach(key -> properties.put(key, value)));
         for (String tool : List.of("spring.flyway.", "spring.liquibase.")) {
             if (isSet(tool + "url")) {

@@ -29,6 +29,7 @@ final class ServersProcess implements AutoCloseable {
 
     private static final Log LOG = LogFactory.getLog(ServersProcess.class);
     private static final Pattern READY = Pattern.compile("ready (\\d+) (\\d+) (\\S+)");
+    private static final Pattern LOGIN = Pattern.compile("login (\\w+) (.*)");
     private static final Pattern LOG_LINE = Pattern.compile("\\d[-+:.TZ\\d]+ ([A-Z]+) +(.*)");
     private static final int START_TIMEOUT_MINUTES = 5;
     private static final int STOP_TIMEOUT_SECONDS = 60;
@@ -37,16 +38,27 @@ final class ServersProcess implements AutoCloseable {
     private final Process process;
     private final CompletableFuture<Addresses> ready = new CompletableFuture<>();
     private volatile boolean closed;
+    private volatile Login login = Login.UNKNOWN;
 
     /** Where the running servers listen. */
-    record Addresses(int postgresPort, int kafkaPort, String console) {
-        String jdbcUrl() {
+    record Addresses(int postgresPort, int kafkaPort, String console, Login login) {
+        String database() {
             return "jdbc:postgresql://127.0.0.1:" + postgresPort + "/app";
+        }
+
+        /** Needs no password in this JVM. */
+        String jdbcUrl() {
+            return database() + "?" + LocalLogin.parameter(postgresPort, login.password());
         }
 
         String kafka() {
             return "127.0.0.1:" + kafkaPort;
         }
+    }
+
+    /** PostgreSQL's password, and the file that keeps it. */
+    record Login(String password, String file) {
+        static final Login UNKNOWN = new Login("", "");
     }
 
     private ServersProcess(Process process) {
@@ -182,9 +194,12 @@ final class ServersProcess implements AutoCloseable {
     private void accept(String line, Deque<String> problems) {
         Matcher ports = READY.matcher(line);
         Matcher log = LOG_LINE.matcher(line);
-        if (ports.matches()) {
-            ready.complete(
-                    new Addresses(Integer.parseInt(ports.group(1)), Integer.parseInt(ports.group(2)), ports.group(3)));
+        Matcher password = LOGIN.matcher(line);
+        if (password.matches()) {
+            login = new Login(password.group(1), password.group(2));
+        } else if (ports.matches()) {
+            ready.complete(new Addresses(
+                    Integer.parseInt(ports.group(1)), Integer.parseInt(ports.group(2)), ports.group(3), login));
         } else if (!log.matches() || log.group(1).equals("ERROR")) {
             String text = log.matches() ? log.group(2) : line;
             LOG.error(text);

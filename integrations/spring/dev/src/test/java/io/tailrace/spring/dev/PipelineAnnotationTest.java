@@ -81,6 +81,11 @@ class PipelineAnnotationTest {
                     .until(() -> context.getBean(Shop.class).invoiced.contains(7L));
             JdbcTemplate jdbc = context.getBean(JdbcTemplate.class);
             assertThat(jdbc.queryForList("TABLE queue.outbox")).hasSize(1);
+            // A DataSource of the application's own needs only the URL and the user.
+            String url = context.getEnvironment().getRequiredProperty("spring.datasource.url");
+            new JdbcTemplate(new DriverManagerDataSource(url, "postgres", "")).execute("SELECT 1");
+            var stranger = new DriverManagerDataSource(url.replaceFirst("\\?.*", ""), "postgres", "postgres");
+            assertThat(catchThrowable(stranger::getConnection)).hasMessageContaining("password authentication failed");
             String kafka = context.getEnvironment().getRequiredProperty("spring.kafka.consumer.bootstrap-servers");
             Map<String, Object> settings =
                     Map.of("bootstrap.servers", kafka, "group.id", "own", "auto.offset.reset", "earliest");

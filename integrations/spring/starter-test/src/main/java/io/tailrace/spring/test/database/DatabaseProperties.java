@@ -45,7 +45,7 @@ final class DatabaseProperties extends EnumerablePropertySource<GivenProperties>
         if (!configuredUrl.startsWith("jdbc:") || isContainerUrl() || MigrationGuard.isPostgres(configuredUrl)) {
             values.put(URL, () -> ofContainer("jdbcUrl").orElseGet(() -> embeddedFor(configuredUrl, configuredUrl)));
             values.put(USER, () -> ofContainer("username").orElse("postgres"));
-            values.put(PASSWORD, () -> ofContainer("password").orElse("postgres"));
+            values.put(PASSWORD, () -> ofContainer("password").orElseGet(this::embeddedPassword));
             values.put(DRIVER, () -> "org.postgresql.Driver");
             followPool("spring.datasource.hikari.", "jdbc-url", "username");
             followPool("spring.flyway.", "url", "user");
@@ -109,10 +109,14 @@ final class DatabaseProperties extends EnumerablePropertySource<GivenProperties>
 
     private String embeddedFor(String replaced, String parametersFrom) {
         // The driver prefers these parameters to a pool's user and TLS settings.
-        return embedded.computeIfAbsent(
-                        JdbcUrls.database(replaced),
-                        name -> TestDatabase.empty().jdbcUrl()) + "&sslmode=disable"
+        return embedded.computeIfAbsent(JdbcUrls.database(replaced), name -> TemporaryLogin.urlOf(TestDatabase.empty()))
+                + "&sslmode=disable"
                 + JdbcUrls.keptParameters(parametersFrom);
+    }
+
+    private String embeddedPassword() {
+        embeddedFor(configuredUrl, "");
+        return TemporaryLogin.password();
     }
 
     private boolean hasOwnServer() {

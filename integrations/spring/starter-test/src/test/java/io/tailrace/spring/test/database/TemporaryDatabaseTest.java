@@ -84,7 +84,10 @@ class TemporaryDatabaseTest {
         try (var context = SpringTests.load(test)) {
             JdbcTemplate jdbc = requireMigrated(context);
             assertThat(jdbc.queryForObject("SHOW search_path", String.class)).isEqualTo("shop");
+            String password = context.getEnvironment().getRequiredProperty("spring.datasource.password");
+            assertThat(production.jdbcUrl()).endsWith("&password=" + password);
             assertThat(context.getEnvironment().getProperty("reports.url"))
+                    .doesNotContain(password)
                     .isEqualTo(context.getEnvironment().getProperty("spring.datasource.url"));
         }
     }
@@ -171,7 +174,7 @@ class TemporaryDatabaseTest {
 
     private static String inContainer(String database) {
         container.createDatabase(database);
-        return container.jdbcUrl(database) + "&sslmode=disable";
+        return container.jdbcUrlWithPassword(database) + "&sslmode=disable";
     }
 
     @EnableAutoConfiguration(
@@ -287,7 +290,7 @@ class TemporaryDatabaseTest {
 
         @Override
         public String getPassword() {
-            return "unused";
+            return container.password();
         }
     }
 
@@ -301,7 +304,7 @@ class TemporaryDatabaseTest {
             @Bean(initMethod = "migrate")
             Flyway flyway() {
                 return Flyway.configure()
-                        .dataSource(inContainer("staging"), "postgres", "")
+                        .dataSource(inContainer("staging"), "postgres", container.password())
                         .locations("none")
                         .load();
             }
