@@ -27,7 +27,7 @@ import io.tailrace.contract.config.RouterConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.router.background.ChannelTopicMonitor;
-import io.tailrace.router.background.DeadLetterGuard;
+import io.tailrace.router.background.CompactionGuard;
 import io.tailrace.router.background.DeadLetterMonitor;
 import io.tailrace.router.background.HangingTransactionMonitor;
 import io.tailrace.router.background.RouterBacklogMonitor;
@@ -320,7 +320,7 @@ public final class OutboxRouter implements Part {
         register(context.watch().sampler().start(), BackgroundLoop::close);
         startMetricCollectors(admin, channels);
         register(hanging.start(admin), BackgroundLoop::close);
-        register(new DeadLetterGuard(config, channels::channels).start(), DeadLetterGuard::close);
+        register(new CompactionGuard(config, channels::channels, clock).start(), CompactionGuard::close);
         register(new CheckpointWriter(config), CheckpointWriter::close);
         Function<String, Set<String>> begun =
                 topic -> GroupOffsetInitializer.groupsReading(topic, config.kafka(), topics.operations());

@@ -154,7 +154,8 @@ final class PartAcls {
         allow(ENGINE, "Create", TOPIC, raw, topics.positions(), topics.operations(), topics.history());
         allow(ROUTER, "Create", TOPIC, everything);
         destinations.forEach(name -> allow(ROUTER, "Create", TOPIC, name));
-        // The router raises min.compaction.lag.ms of dead letter topics that release 0.1.0 created.
+        // The router adds the times of compaction to topics that were created without them.
+        allow(ROUTER, "AlterConfigs", TOPIC, namespace.routerApplicationId() + "-" + ANY);
         channels(Topics.EVENTS, Topics.COMMANDS)
                 .forEach(channel -> allow(ROUTER, "AlterConfigs", TOPIC, topics.deadLetters(channel)));
         allow(EXECUTOR, "Create", TOPIC, topics.operations(), topics.history(), topics.commands());

@@ -38,13 +38,16 @@ public record RemainingCopies(String topic, boolean hasPayloads, Bound bound, Op
     /** A broker looks for expired segments every five minutes, and deletes the files a minute later. */
     private static final Duration DELETION_DELAY = Duration.ofMinutes(10);
 
+    /** The routers look at a compacted topic at least every hour, and the brokers' cleaner may have other work first. */
+    private static final Duration COMPACTION_DELAY = Duration.ofDays(1);
+
     /** What ends the copies in a topic. */
     public enum Bound {
-        /** Retention deletes them. */
+        /** Retention or compaction deletes them. */
         DATE,
         /** The router trims them once they are a day old and every group has read them. */
         TRIMMED,
-        /** Nothing does for sure. Compaction spares the newest segment, which only a later write ends. */
+        /** Nothing does for sure. */
         NONE,
         /** The topic's settings cannot be read. */
         UNKNOWN
@@ -56,13 +59,6 @@ public record RemainingCopies(String topic, boolean hasPayloads, Bound bound, Op
         String router = config.namespace().routerApplicationId();
         Set<String> keysOnly =
                 Set.of(topics.operations(), topics.history(), router + "-lane-changelog", router + "-past-changelog");
-        Set<String> trimmed = new HashSet<>();
-        for (String channel : config.channels()) {
-            trimmed.add(topics.retry(channel));
-            if (!channel.equals(Topics.EVENTS)) {
-                trimmed.add(topics.redelivery(channel));
-            }
-        }
         try (Admin admin = KafkaClients.admin(config.kafka())) {
             Set<String> names =
                     new TreeSet<>(AdminCalls.await(admin.listTopics().names()));
@@ -71,6 +67,7 @@ public record RemainingCopies(String topic, boolean hasPayloads, Bound bound, Op
             if (names.contains(topics.operations())) {
                 names.addAll(new RecordedDestinations(config).read().keySet());
             }
+            Set<String> tended = tended(config, names);
             List<ConfigResource> resources = names.stream()
                     .map(topic -> new ConfigResource(ConfigResource.Type.TOPIC, topic))
                     .toList();
@@ -81,7 +78,7 @@ public record RemainingCopies(String topic, boolean hasPayloads, Bound bound, Op
                     .ifPresent(settings -> all.add(of(
                             resource.name(),
                             !keysOnly.contains(resource.name()),
-                            trimmed.contains(resource.name()),
+                            tended.contains(resource.name()),
                             settings,
                             now))));
             all.sort(Comparator.comparing(RemainingCopies::topic));
@@ -89,20 +86,48 @@ public record RemainingCopies(String topic, boolean hasPayloads, Bound bound, Op
         }
     }
 
-    /** A record of now can share its segment with those of the next {@code segment.ms}, and expires with the last. */
+    /**
+     * The topics that routers trim, or whose quiet segments they end. Routers know a subscription by its retry topic. The
+     * store {@code past} is left out, because it may remember a key whose dead letters are gone.
+     */
+    private static Set<String> tended(TailraceConfig config, Set<String> existing) {
+        Topics topics = config.topicNames();
+        Set<String> tended = new HashSet<>();
+        for (String suffix : List.of("-lane-changelog", "-parked-changelog", "-due-changelog")) {
+            tended.add(config.namespace().routerApplicationId() + suffix);
+        }
+        for (String channel : config.channels()) {
+            if (existing.contains(topics.retry(channel))) {
+                tended.addAll(List.of(topics.retry(channel), topics.deadLetters(channel)));
+                if (!channel.equals(Topics.EVENTS)) {
+                    tended.add(topics.redelivery(channel));
+                }
+            }
+        }
+        return tended;
+    }
+
+    /**
+     * A record of now can share its segment with those of the next {@code segment.ms}, and expires with the last.
+     *
+     * @param isTended whether routers trim the topic, or end its quiet segments if it is compacted
+     */
     static RemainingCopies of(
-            String topic, boolean hasPayloads, boolean isTrimmed, Map<String, String> settings, Instant now) {
+            String topic, boolean hasPayloads, boolean isTended, Map<String, String> settings, Instant now) {
         String policy = settings.get(TopicConfig.CLEANUP_POLICY_CONFIG);
         String retention = settings.get(TopicConfig.RETENTION_MS_CONFIG);
         String segment = settings.get(TopicConfig.SEGMENT_MS_CONFIG);
         boolean deletes = policy != null && policy.contains(TopicConfig.CLEANUP_POLICY_DELETE);
         Bound bound;
         if (policy != null && !deletes) {
+            if (isTended) {
+                return ofCompacted(topic, hasPayloads, settings, now);
+            }
             bound = Bound.NONE;
         } else if (policy == null || retention == null) {
             bound = Bound.UNKNOWN;
         } else if (isUnlimited(retention) || (segment != null && isUnlimited(segment))) {
-            bound = isTrimmed ? Bound.TRIMMED : Bound.NONE;
+            bound = isTended && !policy.contains(TopicConfig.CLEANUP_POLICY_COMPACT) ? Bound.TRIMMED : Bound.NONE;
         } else if (segment == null) {
             bound = Bound.UNKNOWN;
         } else {
@@ -110,6 +135,31 @@ public record RemainingCopies(String topic, boolean hasPayloads, Bound bound, Op
             return new RemainingCopies(topic, hasPayloads, Bound.DATE, Optional.of(until.plus(DELETION_DELAY)));
         }
         return new RemainingCopies(topic, hasPayloads, bound, Optional.empty());
+    }
+
+    /**
+     * The segment with today's tombstone takes records for one more length of a segment. After its last record, a router
+     * ends it within another length, and Kafka spares it for the minimum lag. Kafka then compacts it as soon as its first
+     * record is older than the maximum lag.
+     */
+    private static RemainingCopies ofCompacted(
+            String topic, boolean hasPayloads, Map<String, String> settings, Instant now) {
+        String segment = settings.get(TopicConfig.SEGMENT_MS_CONFIG);
+        String minLag = settings.get(TopicConfig.MIN_COMPACTION_LAG_MS_CONFIG);
+        String maxLag = settings.get(TopicConfig.MAX_COMPACTION_LAG_MS_CONFIG);
+        if (maxLag != null && isUnlimited(maxLag)) {
+            return new RemainingCopies(topic, hasPayloads, Bound.NONE, Optional.empty());
+        }
+        if (segment == null || minLag == null || maxLag == null) {
+            return new RemainingCopies(topic, hasPayloads, Bound.UNKNOWN, Optional.empty());
+        }
+        long length = Math.min(Long.parseLong(segment), Long.parseLong(maxLag));
+        long millis = Math.max(length + Math.max(length, Long.parseLong(minLag)), Long.parseLong(maxLag));
+        return new RemainingCopies(
+                topic,
+                hasPayloads,
+                Bound.DATE,
+                Optional.of(now.plusMillis(millis).plus(COMPACTION_DELAY)));
     }
 
     private static boolean isUnlimited(String millis) {

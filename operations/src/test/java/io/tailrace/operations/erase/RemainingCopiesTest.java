@@ -29,7 +29,7 @@ class RemainingCopiesTest {
             @Nullable String policy,
             @Nullable String retention,
             @Nullable String segment,
-            boolean isTrimmed,
+            boolean isTended,
             RemainingCopies.Bound bound,
             @Nullable Instant until) {
         Map<String, String> settings = new HashMap<>();
@@ -37,7 +37,32 @@ class RemainingCopiesTest {
         Optional.ofNullable(retention).ifPresent(value -> settings.put("retention.ms", value));
         Optional.ofNullable(segment).ifPresent(value -> settings.put("segment.ms", value));
 
-        assertThat(RemainingCopies.of("t", true, isTrimmed, settings, Instant.parse("2030-01-01T00:00:00Z")))
+        assertThat(RemainingCopies.of("t", true, isTended, settings, Instant.parse("2030-01-01T00:00:00Z")))
+                .isEqualTo(new RemainingCopies("t", true, bound, Optional.ofNullable(until)));
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            604800000           | 604800000 | 691200000           | true  | DATE    | 2030-01-16T00:00:00Z
+            14400000            | 0         | 691200000           | true  | DATE    | 2030-01-10T00:00:00Z
+            86400000            | 691200000 | 691200000           | true  | DATE    | 2030-01-11T00:00:00Z
+            9223372036854775807 | 0         | 691200000           | true  | DATE    | 2030-01-18T00:00:00Z
+            604800000           | 604800000 | 9223372036854775807 | true  | NONE    |
+            604800000           | 604800000 | 691200000           | false | NONE    |
+            604800000           | 604800000 |                     | true  | UNKNOWN |
+            """)
+    void compactedTopicHasADateOnlyWithAMaximumLagAndARouter(
+            String segment,
+            String minLag,
+            @Nullable String maxLag,
+            boolean isTended,
+            RemainingCopies.Bound bound,
+            @Nullable Instant until) {
+        Map<String, String> settings = new HashMap<>(
+                Map.of("cleanup.policy", "compact", "segment.ms", segment, "min.compaction.lag.ms", minLag));
+        Optional.ofNullable(maxLag).ifPresent(value -> settings.put("max.compaction.lag.ms", value));
+
+        assertThat(RemainingCopies.of("t", true, isTended, settings, Instant.parse("2030-01-01T00:00:00Z")))
                 .isEqualTo(new RemainingCopies("t", true, bound, Optional.ofNullable(until)));
     }
 }

@@ -1,6 +1,6 @@
 /**
- * Looks after the router's topics beside the stream threads: measures, recreates and trims them, and keeps compaction
- * from deleting dead letters.
+ * Looks after the router's topics beside the stream threads: measures, recreates and trims them, and sees to it that
+ * compaction deletes removed payloads but no dead letter.
  *
  * <p>See docs/design/kafka-state.md for the design.
  */

@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Properties;
+import java.util.Set;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.common.config.TopicConfig;
@@ -55,6 +56,10 @@ public final class StreamsSettings {
 
     /** Kafka Streams warns unless this is on, even without global stores. As text, because the constant is deprecated. */
     private static final String GLOBAL_HANDLER_CONFIG = "processing.exception.handler.global.enabled";
+
+    /** No delivery guarantee depends on these settings of a changelog, so the user's values apply. */
+    private static final Set<String> TUNABLE_TOPIC_SETTINGS =
+            Set.of(TopicConfig.SEGMENT_MS_CONFIG, TopicConfig.MAX_COMPACTION_LAG_MS_CONFIG);
 
     private StreamsSettings() {}
 
@@ -102,7 +107,7 @@ public final class StreamsSettings {
                 .forEach((setting, value) -> settings.merge(
                         StreamsConfig.topicPrefix(setting),
                         value,
-                        (own, required) -> setting.equals(TopicConfig.SEGMENT_MS_CONFIG) ? own : required));
+                        (own, required) -> TUNABLE_TOPIC_SETTINGS.contains(setting) ? own : required));
         return settings;
     }
 

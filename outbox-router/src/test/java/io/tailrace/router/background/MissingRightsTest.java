@@ -6,10 +6,12 @@ import static org.awaitility.Awaitility.await;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
+import io.tailrace.broker.client.AdminCalls;
 import io.tailrace.broker.client.ClientSettings;
 import io.tailrace.broker.client.KafkaClients;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.config.RoutesConfig;
+import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.retry.RetryPolicy;
 import io.tailrace.router.topology.RouterTestConfigs;
 import io.tailrace.testkit.RealParts;
@@ -79,17 +81,47 @@ class MissingRightsTest {
     @Test
     void logsHiddenDeadLetterTopicOnceAndIgnoresMissingTopic(Stack stack, @TempDir Path state) throws Exception {
         String topic = stack.createTopic("events.dlq", 1);
-        RoutesConfig routes = new RoutesConfig(RoutesConfig.Default.CONTEXT, List.of());
         try (Admin admin = stack.admin();
-                DeadLetterGuard guard = new DeadLetterGuard(RouterTestConfigs.of(
-                        stack.namespace(), stack.bootstrapServers(), 1, routes, RetryPolicy.EVENTS, state))) {
+                CompactionGuard guard = guard(stack, state)) {
             deny(admin, topic, AclOperation.DESCRIBE);
 
-            assertThat(logOfTwoRuns(DeadLetterGuard.class, guard::checkAllTopics))
+            assertThat(logOfTwoRuns(CompactionGuard.class, guard::checkAllTopics))
                     .containsOnlyOnce("reading " + topic + " failed")
                     .contains("kafka-acls.sh")
                     .doesNotContain("commands.dlq failed");
         }
+    }
+
+    @Test
+    void olderTopicsGetADeadlineOrTheCommandThatSetsIt(Stack stack, @TempDir Path state) throws Exception {
+        String lag = "max.compaction.lag.ms";
+        String letters = stack.createTopic("events.dlq", 1, Map.of("cleanup.policy", "compact"));
+        String delayed = stack.createTopic("commands.dlq", 1, Map.of("min.compaction.lag.ms", "999000000"));
+        String refused = stack.createTopic("router-lane-changelog", 1);
+        String changelog = stack.createTopic("router-parked-changelog", 1);
+        String tuned = stack.createTopic("router-due-changelog", 1, Map.of(lag, "888000000"));
+        try (Admin admin = stack.admin();
+                CompactionGuard guard = guard(stack, state)) {
+            deny(admin, refused, AclOperation.ALTER_CONFIGS);
+
+            assertThat(logOfTwoRuns(CompactionGuard.class, guard::checkAllTopics))
+                    .containsOnlyOnce("without a deadline")
+                    .contains("--entity-name " + refused + " --add-config max.compaction.lag.ms=691200000");
+            await().atMost(Duration.ofMinutes(1))
+                    .untilAsserted(() -> assertThat(Stream.of(letters, delayed, changelog, tuned)
+                                    .flatMap(topic -> AdminCalls.topicSetting(admin, topic, lag).stream()))
+                            .containsExactly(691_200_000L, 999_000_000L, 691_200_000L, 888_000_000L));
+            assertThat(stack.reader().read(letters))
+                    .as("empty partitions get no tombstone")
+                    .isEmpty();
+        }
+    }
+
+    private static CompactionGuard guard(Stack stack, Path state) {
+        RoutesConfig routes = new RoutesConfig(RoutesConfig.Default.CONTEXT, List.of());
+        TailraceConfig config =
+                RouterTestConfigs.of(stack.namespace(), stack.bootstrapServers(), 1, routes, RetryPolicy.EVENTS, state);
+        return new CompactionGuard(config, config::channels, Clock.systemUTC());
     }
 
     private static KafkaConfig kafka(Stack stack) {

@@ -50,7 +50,7 @@ record ErasePrinter(ResultPrinter output, boolean receivesEvents) {
         }
         report.causes().forEach(cause -> output.printWrapped("  ", ProgramName.inMessage(cause)));
         if (report.undelivered() > 0) {
-            line("The router will still deliver %s."
+            line("The router will still deliver %s. Its changelogs keep an event for as long as it waits."
                     .formatted(ErasureReport.count(report.undelivered(), "waiting event")));
         }
         if (report.sharedIds() > 0) {
@@ -99,7 +99,7 @@ record ErasePrinter(ResultPrinter output, boolean receivesEvents) {
         return switch (remains.bound()) {
             case DATE -> "until " + date(remains.until().orElseThrow());
             case TRIMMED -> "a day, once all read";
-            case NONE -> "no bound";
+            case NONE -> "no deadline";
             case UNKNOWN -> "settings unreadable";
         };
     }

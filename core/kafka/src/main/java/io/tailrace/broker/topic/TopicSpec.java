@@ -41,6 +41,12 @@ public record TopicSpec(
      */
     public static final long COMPACTION_LAG_MS = 604_800_000;
 
+    /**
+     * Eight days: the age at which Kafka compacts a record of the router, however little space that frees. Kafka refuses
+     * less than {@link #COMPACTION_LAG_MS} for dead letters.
+     */
+    public static final long MAX_COMPACTION_LAG_MS = 691_200_000;
+
     /** Seven days. A router reuses its local stores for half of this time. */
     public static final long TOMBSTONE_RETENTION_MS = 604_800_000;
 
@@ -55,11 +61,14 @@ public record TopicSpec(
         COMPACT("compact"),
         /** Compacts within {@link #SHORT_SEGMENT_MS}. An existing topic with longer segments is accepted. */
         COMPACT_SOON("compact"),
-        /** Compacts after {@link #COMPACTION_LAG_MS}. An existing topic without that delay is accepted. */
+        /**
+         * Compacts between {@link #COMPACTION_LAG_MS} and {@link #MAX_COMPACTION_LAG_MS}. An existing topic without these
+         * limits is accepted.
+         */
         COMPACT_DELAYED("compact"),
         /**
          * Compacts the changelog of a state store like {@link #COMPACT_SOON}, because a rebuild reads all of it. Keeps
-         * tombstones for {@link #TOMBSTONE_RETENTION_MS}.
+         * tombstones for {@link #TOMBSTONE_RETENTION_MS}, and has {@link #MAX_COMPACTION_LAG_MS} too.
          */
         CHANGELOG("compact");
 
@@ -151,6 +160,9 @@ public record TopicSpec(
         }
         if (cleanup == Cleanup.COMPACT_DELAYED) {
             settings.put(TopicConfig.MIN_COMPACTION_LAG_MS_CONFIG, Long.toString(COMPACTION_LAG_MS));
+        }
+        if (cleanup == Cleanup.COMPACT_DELAYED || cleanup == Cleanup.CHANGELOG) {
+            settings.put(TopicConfig.MAX_COMPACTION_LAG_MS_CONFIG, Long.toString(MAX_COMPACTION_LAG_MS));
         }
         if (cleanup == Cleanup.CHANGELOG) {
             settings.put(TopicConfig.DELETE_RETENTION_MS_CONFIG, Long.toString(TOMBSTONE_RETENTION_MS));

@@ -102,8 +102,8 @@ class TopicSpecTest {
         assertThat(catalog.deadLetters("events").createCommand(SERVERS))
                 .isEqualTo("kafka-topics.sh --bootstrap-server kafka:9092 --create --topic shop.events.dlq --partitions"
                         + " 12 --replication-factor 3 --config cleanup.policy=compact --config"
-                        + " compression.type=producer --config max.message.bytes=1114112 --config"
-                        + " min.compaction.lag.ms=604800000 --config"
+                        + " compression.type=producer --config max.compaction.lag.ms=691200000 --config"
+                        + " max.message.bytes=1114112 --config min.compaction.lag.ms=604800000 --config"
                         + " min.insync.replicas=2 --config unclean.leader.election.enable=false");
     }
 

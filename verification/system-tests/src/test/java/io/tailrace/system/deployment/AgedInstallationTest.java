@@ -67,9 +67,14 @@ class AgedInstallationTest {
             young.awaitReady();
             giveLongSegments(stack, changelogs(pipeline).get(0));
             young.kill();
+            ChildPart first = pipeline.startAllInChild(0);
+            first.awaitReady();
+            awaitShortSegments(stack, changelogs(pipeline).get(0));
+            // A router would end the old segments with a record of today, and so begin one that the history never ends.
+            first.kill();
+            writeStoredRows(pipeline, samples);
             ChildPart upgraded = pipeline.startAllInChild(0);
             upgraded.awaitReady();
-            writeStoredRows(pipeline, samples);
             runCommand(app, "young");
             long youngHeap = upgraded.liveHeapBytes();
             writeActions(pipeline, samples);
@@ -137,6 +142,14 @@ class AgedInstallationTest {
             AdminCalls.await(admin.incrementalAlterConfigs(
                             Map.of(new ConfigResource(ConfigResource.Type.TOPIC, topic), List.of(delete)))
                     .all());
+        }
+    }
+
+    private static void awaitShortSegments(Stack stack, String topic) {
+        try (Admin admin = stack.admin()) {
+            await().atMost(TIMEOUT)
+                    .untilAsserted(() -> assertThat(AdminCalls.topicSetting(admin, topic, "segment.ms"))
+                            .contains(TopicSpec.SHORT_SEGMENT_MS));
         }
     }
 

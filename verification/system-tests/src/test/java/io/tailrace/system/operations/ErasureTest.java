@@ -103,7 +103,7 @@ class ErasureTest {
         assertThat(shop.pipeline.parts.run("log")).contains("--tenant north", "erased: 10 commands", "closed");
         assertThat(shop.erase("--tenant north -o json", 0))
                 .containsIgnoringWhitespaces("\"outcome\": \"erased\", \"commands\": 0")
-                .containsIgnoringWhitespaces("events.dlq\", \"payloads\": true, \"bound\": \"none\", \"until\": null");
+                .containsIgnoringWhitespaces("events.dlq\", \"payloads\": true, \"bound\": \"date\"");
     }
 
     @Test
@@ -182,7 +182,8 @@ class ErasureTest {
     }
 
     private static String runOnNewYear(String arguments) {
-        Iterator<String> dates = List.of("2030-02-07", "2030-01-16").iterator();
+        Iterator<String> dates = List.of("2030-01-10", "2030-01-16", "2030-02-07", "2030-01-10", "2030-01-16")
+                .iterator();
         return Pattern.compile("\\d{4}-\\d\\d-\\d\\d")
                 .matcher(ErasedShop.withoutProgress(shop.pipeline.parts.run(arguments)))
                 .replaceAll(any -> dates.next())

@@ -6,7 +6,10 @@ import io.tailrace.broker.client.KafkaErrors;
 import io.tailrace.broker.topic.TopicSpec;
 import io.tailrace.contract.BackgroundLoop;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.record.Bytes;
+import io.tailrace.router.topology.RouterTopology;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -28,17 +31,24 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps Kafka's log compaction from deleting a dead letter when a later one has the same row id. It delays compaction
- * of the dead letter topics, and meanwhile copies such dead letters to unique keys.
+ * Sees to it that Kafka's log compaction deletes no current dead letter, and that it deletes every removed payload.
+ *
+ * <p>Compaction would delete a dead letter when a later one has the same row id. So this class delays compaction of the
+ * dead letter topics, and meanwhile copies such dead letters to unique keys. It then applies the {@link PayloadDeadline}
+ * to these topics and to the changelogs.
  *
  * <p>One thread checks changed partitions every minute, or at least hourly if they are large. A state store of ids
  * would need a repartition step that release 0.1.0 cannot read.
  */
-public final class DeadLetterGuard implements AutoCloseable {
+public final class CompactionGuard implements AutoCloseable {
 
-    private static final Logger LOG = LoggerFactory.getLogger(DeadLetterGuard.class);
+    private static final Logger LOG = LoggerFactory.getLogger(CompactionGuard.class);
 
     private static final String LAG = TopicConfig.MIN_COMPACTION_LAG_MS_CONFIG;
+
+    private static final String LETTERS_AT_RISK = "Dead letters that share a row id may be lost to compaction";
+
+    private static final String PAYLOADS_STAY = "Removed payloads may stay in Kafka without a deadline";
 
     private static final long MIN_PAUSE_MS = 60_000;
 
@@ -52,10 +62,10 @@ public final class DeadLetterGuard implements AutoCloseable {
 
     private final TailraceConfig config;
     private final BackgroundLoop loop = BackgroundLoop.paced(
-            "tailrace-dead-letter-guard",
+            "tailrace-compaction-guard",
             Duration.ofMillis(MIN_PAUSE_MS),
             this::runPass,
-            error -> LOG.error("Protecting dead letters from compaction failed and is retried", error));
+            error -> LOG.error("Looking after the compacted topics failed and is retried", error));
 
     /** End offsets up to which partitions have no hidden letter. */
     private final Map<TopicPartition, Long> checked = new HashMap<>();
@@ -64,20 +74,17 @@ public final class DeadLetterGuard implements AutoCloseable {
     private final Set<String> failing = new HashSet<>();
 
     private final Supplier<List<String>> channels;
-
-    /** Guards the configured channels. */
-    public DeadLetterGuard(TailraceConfig config) {
-        this(config, config::channels);
-    }
+    private final PayloadDeadline deadline;
 
     /** @param channels called for each pass, because subscriptions come and go */
-    public DeadLetterGuard(TailraceConfig config, Supplier<List<String>> channels) {
+    public CompactionGuard(TailraceConfig config, Supplier<List<String>> channels, InstantSource clock) {
         this.channels = channels;
         this.config = config;
+        this.deadline = new PayloadDeadline(config, clock);
     }
 
     /** Starts the first pass. */
-    public DeadLetterGuard start() {
+    public CompactionGuard start() {
         loop.start();
         return this;
     }
@@ -90,7 +97,7 @@ public final class DeadLetterGuard implements AutoCloseable {
     /** Returns the pause before the next pass. */
     private Duration runPass() {
         long startNanos = System.nanoTime();
-        attempt("connecting to Kafka", this::checkAllTopics);
+        attempt(LETTERS_AT_RISK, "connecting to Kafka", this::checkAllTopics);
         long tookMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos);
         return Duration.ofMillis(Math.min(MAX_PAUSE_MS, Math.max(MIN_PAUSE_MS, PAUSE_FACTOR * tookMs)));
     }
@@ -99,28 +106,46 @@ public final class DeadLetterGuard implements AutoCloseable {
     public void checkAllTopics() {
         Admin admin = KafkaClients.admin(config.kafka());
         try {
-            channels.get()
-                    .forEach(channel ->
-                            protect(admin, channel, config.topicNames().deadLetters(channel)));
+            for (String channel : channels.get()) {
+                String topic = config.topicNames().deadLetters(channel);
+                // Compaction must not be hastened while a hidden letter may lack its copy.
+                if (protect(admin, channel, topic)) {
+                    keepDeadline(admin, topic, PayloadDeadline.LETTER_KEY);
+                }
+            }
+            RouterTopology.changelogs(config)
+                    .forEach(changelog -> keepDeadline(admin, changelog.name(), PayloadDeadline.STORE_KEY));
         } finally {
             admin.close(Duration.ZERO);
         }
     }
 
-    private void protect(Admin admin, String channel, String topic) {
+    /** Returns whether all hidden letters of the topic have their copies. */
+    private boolean protect(Admin admin, String channel, String topic) {
         attempt(
+                LETTERS_AT_RISK,
                 "setting %s=%s on %s".formatted(LAG, TopicSpec.COMPACTION_LAG_MS, topic),
                 () -> delayCompaction(admin, topic));
         Map<TopicPartition, Long> ends = new HashMap<>();
         attempt(
+                LETTERS_AT_RISK,
                 "reading " + topic,
                 () -> ends.putAll(AdminCalls.listOffsets(
                         admin, AdminCalls.listPartitions(admin, List.of(topic)), OffsetSpec.latest())));
         ends.forEach((partition, end) ->
-                attempt("copying dead letters in " + partition, () -> check(channel, partition, end)));
+                attempt(LETTERS_AT_RISK, "copying dead letters in " + partition, () -> check(channel, partition, end)));
+        return !ends.isEmpty() && ends.entrySet().stream().allMatch(end -> isChecked(end.getKey(), end.getValue()));
     }
 
-    private void attempt(String step, Runnable work) {
+    private void keepDeadline(Admin admin, String topic, Bytes unusedKey) {
+        attempt(PAYLOADS_STAY, "limiting the compaction lag of " + topic, () -> deadline.limitLag(admin, topic));
+        attempt(
+                PAYLOADS_STAY,
+                "ending the quiet segments of " + topic,
+                () -> deadline.endQuietSegments(admin, topic, unusedKey));
+    }
+
+    private void attempt(String risk, String step, Runnable work) {
         if (loop.isStopped()) {
             return;
         }
@@ -128,16 +153,16 @@ public final class DeadLetterGuard implements AutoCloseable {
             work.run();
             if (failing.remove(step)) {
                 LOG.info(
-                        "A failed step in protecting dead letters from Kafka's log"
-                                + " compaction has now succeeded; no action is needed: {}",
+                        "A failed step in looking after Kafka's log compaction has now succeeded; no action is needed: {}",
                         step);
             }
         } catch (UnknownTopicOrPartitionException e) {
-            LOG.debug("Dead letter topic is missing, so this maintenance step is skipped: {}", step, e);
+            LOG.debug("The topic is missing, so this maintenance step is skipped: {}", step, e);
         } catch (RuntimeException failed) {
             if (!loop.isStopped() && failing.add(step)) {
                 LOG.warn(
-                        "Dead letters that share a row id may be lost to compaction: {} failed and is retried: {}",
+                        "{}: {} failed and is retried: {}",
+                        risk,
                         step,
                         failed.getMessage() + KafkaErrors.advice(failed));
             }
@@ -163,8 +188,12 @@ public final class DeadLetterGuard implements AutoCloseable {
                 admin.incrementalAlterConfigs(Map.of(resource, List.of(set))).all());
     }
 
+    private boolean isChecked(TopicPartition partition, long end) {
+        return end == checked.getOrDefault(partition, 0L);
+    }
+
     private void check(String channel, TopicPartition partition, long end) {
-        if (end == checked.getOrDefault(partition, 0L)) {
+        if (isChecked(partition, end)) {
             return;
         }
         int written = new HiddenDeadLetterCopier(config, channel, partition.partition(), MAX_LETTERS).copy();
