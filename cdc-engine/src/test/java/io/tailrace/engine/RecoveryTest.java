@@ -62,6 +62,21 @@ class RecoveryTest {
     }
 
     @Test
+    void recoveredRowsNameTheSecretsThatWereDeclaredInTheGap(Stack stack) throws Exception {
+        EngineFixture.migrate(stack);
+        stack.execute(
+                EngineFixture.dropSlotSql(slot(stack)),
+                "SELECT tailrace.declare_secret('event', 'sales.*', 'n')",
+                RICH_ROW.formatted(1));
+
+        recover(stack, request(RecoveryMode.FROM_TABLE, false));
+
+        assertThat(named(stack, "raw.events", "sales.order-placed"))
+                .extracting(record -> TopicReader.header(record, "tailrace-secrets"))
+                .containsExactly("n");
+    }
+
+    @Test
     void publishesRowsCommittedWhileSlotWasMissing(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
         try (EngineFixture fixture = new EngineFixture(stack).started()) {

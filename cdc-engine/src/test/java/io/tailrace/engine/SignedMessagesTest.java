@@ -96,6 +96,20 @@ class SignedMessagesTest {
     }
 
     @Test
+    void forgedMessageUncoversNoSecretEvenIfUnsignedEventsAreAccepted(Stack stack) throws Exception {
+        EngineFixture.migrate(stack);
+        stack.execute("UPDATE tailrace.message_key SET unsigned_until = 'infinity'");
+        try (EngineFixture fixture = new EngineFixture(stack, OutboxMode.MESSAGE).started()) {
+            stack.execute("SELECT tailrace.declare_secret('event', 'a.*', 'card')", """
+                    SELECT pg_logical_emit_message(true, 'tailrace.secret',
+                        '{"schema": "tailrace", "kind": "event", "pattern": "a.*", "path": "card", "forgotten": true}')""", BY_HAND);
+
+            assertThat(header(fixture.awaitRecord(fixture.topics.rawEvents(), ID), "tailrace-secrets"))
+                    .isEqualTo("card");
+        }
+    }
+
+    @Test
     void restartBetweenSignatureAndMessageRefusesNothing(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
         stack.execute("SELECT tailrace.emit('a.b', 'k', to_json(n)) FROM generate_series(1, 3) n");

@@ -119,7 +119,9 @@ public final class MessageSignatures {
 
     private boolean passes(Policy required, byte[] sent, String prefix, byte[] content, WalLocation location) {
         Bytes key = required.key();
-        if (key == null || location.commitMicros() <= required.unsignedUntil()) {
+        // Applications have written only these two kinds by hand.
+        boolean mayBeUnsigned = prefix.equals(ChangeMapper.OUTBOX_PREFIX) || prefix.equals(ChangeMapper.CONTROL_PREFIX);
+        if (key == null || (mayBeUnsigned && location.commitMicros() <= required.unsignedUntil())) {
             return true;
         }
         byte[] contentHash = sha256.digest(content);

@@ -17,8 +17,8 @@ public interface MessageKeys {
     /**
      * What the database required at one moment. Times are microseconds since 1970 by the database's clock.
      *
-     * @param key null if every message is accepted
-     * @param unsignedUntil messages that committed up to this time need no signature
+     * @param key null if the schema has no key, so that every message is accepted
+     * @param unsignedUntil events and control messages that committed up to this time need no signature
      */
     record Policy(@Nullable Bytes key, long unsignedUntil, long readAt) {
 
@@ -34,9 +34,10 @@ public interface MessageKeys {
     /** Connects only for a lookup. A schema without a key signs nothing, so all its messages are accepted. */
     static MessageKeys in(SourceConnections connections, TableNames tables) {
         String view = tables.qualified("message_signing");
-        // greatest keeps -infinity within a bigint.
-        String required = "SELECT key, (extract(epoch FROM greatest(unsigned_until, 'epoch')) * 1000000)::bigint FROM "
-                + view + " WHERE unsigned_until < 'infinity'";
+        // Keeps both infinities within a bigint.
+        String required =
+                "SELECT key, (extract(epoch FROM least(greatest(unsigned_until, 'epoch'), '9999-01-01')) * 1000000)::bigint FROM "
+                        + view;
         return () -> {
             try (Connection connection = connections.openSql("tailrace engine")) {
                 long now = Sql.one(
