@@ -88,12 +88,12 @@ public record RemainingCopies(String topic, boolean hasPayloads, Bound bound, Op
 
     /**
      * The topics that routers trim, or whose quiet segments they end. Routers know a subscription by its retry topic. The
-     * store {@code past} is left out, because it may remember a key whose dead letters are gone.
+     * changelogs without payloads are left out, because a tombstone still has its key, and {@code past} may remember one.
      */
     private static Set<String> tended(TailraceConfig config, Set<String> existing) {
         Topics topics = config.topicNames();
         Set<String> tended = new HashSet<>();
-        for (String suffix : List.of("-lane-changelog", "-parked-changelog", "-due-changelog")) {
+        for (String suffix : List.of("-parked-changelog", "-due-changelog")) {
             tended.add(config.namespace().routerApplicationId() + suffix);
         }
         for (String channel : config.channels()) {
