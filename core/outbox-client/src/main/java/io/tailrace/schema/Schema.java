@@ -212,10 +212,19 @@ public final class Schema {
     }
 
     /**
+     * Call it before a migration that neither accepts nor refuses unsigned messages afterwards. Read-only.
+     *
+     * @throws StartRefused if the installation accepts them only because it is older than the signatures
+     */
+    public static void requireAnswerOnUnsignedMessages(Connection connection, TableNames tables) throws SQLException {
+        UnsignedMessages.requireAnswer(connection, tables);
+    }
+
+    /**
      * Makes the engine accept WAL messages that an application writes with {@code pg_logical_emit_message}, from any role
      * that may call it. The schema must be migrated.
      *
-     * @return false if they were already accepted
+     * @return false if that choice was already stored
      */
     public static boolean acceptUnsignedMessages(Connection connection, TableNames tables) throws SQLException {
         return UnsignedMessages.accept(connection, tables);

@@ -114,7 +114,8 @@ public final class SchemaUpdate {
      * Migrates in transactions of its own, and logs the changes.
      *
      * @param connection without an open transaction, which would be committed; it stays open and keeps its commit mode
-     * @throws StartRefused if a server setting or privilege is missing, or the tables belong to another namespace
+     * @throws StartRefused if a server setting or privilege is missing, the tables belong to another namespace, or an
+     *     installation from before signed messages must first choose whether to accept unsigned ones
      */
     public MigrationReport run(Connection connection) throws SQLException {
         boolean autoCommit = connection.getAutoCommit();
@@ -155,9 +156,12 @@ public final class SchemaUpdate {
             throw new StartRefused(problems);
         }
         Ownership ownership = Ownership.of(namespace, source == null ? connection.getCatalog() : source);
-        MigrationReport report = new Migrator(
-                        connection, tables, scope, ownership, MigrationLock.MAX_ATTEMPTS, SchemaUpdate::warn)
-                .update(List.copyOf(grants.values()), withSlot);
+        Migrator migrator =
+                new Migrator(connection, tables, scope, ownership, MigrationLock.MAX_ATTEMPTS, SchemaUpdate::warn);
+        if (scope == Scope.ALL && migrator.lacksFiles()) {
+            UnsignedMessages.requireAnswer(connection, tables);
+        }
+        MigrationReport report = migrator.update(List.copyOf(grants.values()), withSlot);
         if (report.changed() && scope == Scope.ALL) {
             SchemaJdbc.inTransaction(connection, () -> Schema.presetRecordLimit(connection, tables, maxMessageBytes));
         }

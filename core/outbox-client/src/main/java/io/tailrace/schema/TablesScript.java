@@ -16,6 +16,7 @@ final class TablesScript {
         SqlTemplate names = SqlTemplate.of(tables);
         return FunctionHeirs.withQueries(Backups.withQueries(names, "former_backup_roles"), "former_functions")
                 .with("checks", names.with("captured", "false").fillResource("checks.sql"))
+                .with("unsigned_messages", names.fillResource(UnsignedMessages.QUESTION))
                 .with("schema_version", names.fillResource("schema_version.sql"))
                 .with("tables", rows(Migration.ALL.stream().flatMap(file -> tableRows(file, tables))))
                 .with("versions", rows(versioned().map(TablesScript::entry)))

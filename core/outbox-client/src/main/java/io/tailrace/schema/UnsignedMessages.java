@@ -1,5 +1,6 @@
 package io.tailrace.schema;
 
+import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.name.TableNames;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -8,6 +9,8 @@ import java.util.function.Consumer;
 
 /** Sets whether the engine accepts WAL messages without a signature. See {@code docs/run/rights.md}. */
 final class UnsignedMessages {
+
+    static final String QUESTION = "unsigned_messages.sql";
 
     /** Three minutes, like a migration's wait for a lock. */
     private static final int MAX_POLLS = 1800;
@@ -38,12 +41,25 @@ final class UnsignedMessages {
                 || !SchemaJdbc.exists(connection, "SELECT FROM " + view + " WHERE unsigned_until < 'infinity'");
     }
 
-    static boolean accept(Connection connection, TableNames tables) throws SQLException {
-        if (areAccepted(connection, tables)) {
-            return false;
+    /** @throws StartRefused if the installation accepts unsigned messages, and its owner has not chosen that */
+    static void requireAnswer(Connection connection, TableNames tables) throws SQLException {
+        try {
+            SchemaJdbc.run(connection, SqlTemplate.of(tables).fillResource(QUESTION));
+        } catch (SQLException e) {
+            if (!"55000".equals(e.getSQLState())) {
+                throw e;
+            }
+            // Without the severity, and the line of the SQL file.
+            throw new StartRefused(String.valueOf(e.getMessage()).replaceFirst("(?s).*?(nothing was [^\\n]*).*", "$1"));
         }
-        SchemaJdbc.run(connection, "UPDATE " + tables.qualified("message_key") + " SET unsigned_until = 'infinity'");
-        return true;
+    }
+
+    static boolean accept(Connection connection, TableNames tables) throws SQLException {
+        return SchemaJdbc.exists(connection, """
+                INSERT INTO %s AS k (unsigned_until, accepted_at) VALUES ('infinity', pg_catalog.clock_timestamp())
+                ON CONFLICT (only_row) DO UPDATE SET unsigned_until = 'infinity', accepted_at = excluded.accepted_at
+                    WHERE k.unsigned_until < 'infinity' OR k.accepted_at IS NULL
+                RETURNING true""".formatted(tables.qualified("message_key")));
     }
 
     /**
@@ -59,7 +75,9 @@ final class UnsignedMessages {
                 connection, "INSERT INTO " + table + " (unsigned_until) VALUES ('infinity') ON CONFLICT DO NOTHING");
         awaitEnd(connection, OPEN_TRANSACTIONS, progress);
         awaitEnd(connection, PREPARED_TRANSACTIONS, progress);
-        SchemaJdbc.run(connection, "UPDATE " + table + " SET unsigned_until = pg_catalog.clock_timestamp()");
+        SchemaJdbc.run(
+                connection,
+                "UPDATE " + table + " SET unsigned_until = pg_catalog.clock_timestamp(), accepted_at = NULL");
         return true;
     }
 

@@ -21,3 +21,6 @@ BEGIN
         (SELECT relowner::regrole FROM pg_catalog.pg_class WHERE oid = pg_catalog.format('%I.delivery', ${schema_text})::regclass));
 END
 $sql$;
+
+-- When the owner chose to accept unsigned messages. An installation that is older than the signatures accepts them without that choice.
+ALTER TABLE ${schema}.message_key ADD COLUMN accepted_at timestamptz;

@@ -32,6 +32,8 @@ ${checks}$tailrace_file$;
             'Tailrace''s schema %I is older than this script, and belongs to role %s. Fix: first run tailrace db migrate as that role',
             ${schema_text}, schema_owner);
     END IF;
+    EXECUTE $tailrace_file$
+${unsigned_messages}$tailrace_file$;
     former_backup_roles := (
 ${backup_roles});
 

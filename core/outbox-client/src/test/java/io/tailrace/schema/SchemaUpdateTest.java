@@ -16,13 +16,13 @@ class SchemaUpdateTest {
     void lostSlotStopsNeitherUpgradeNorRestart(Stack stack) throws Exception {
         Ownership ownership = SchemaTestDatabase.ownership(stack);
         try (Connection connection = stack.connect()) {
-            UpgradeTest.installReleaseInUse(connection, ownership);
+            UpgradeTest.installReleaseInUse(connection, ownership, UpgradeTest.FIFTH_RELEASE, false);
             stack.execute("SELECT pg_drop_replication_slot('" + ownership.slot() + "')");
             assertThatThrownBy(() -> SchemaUpdate.of("other").run(connection))
                     .hasMessageContaining("these tables belong to");
 
             assertThat(SchemaUpdate.of(stack.namespace()).run(connection).done())
-                    .contains("applied V015 schedules");
+                    .contains("applied V023 tenant_index");
             MigrationReport again = SchemaUpdate.of(stack.namespace()).run(connection);
 
             assertThat(again.done()).isEmpty();

@@ -63,11 +63,27 @@ class MigrationToolsTest {
 
     @Tag("long")
     @ParameterizedTest
-    @CsvSource({"FLYWAY, 11", "FLYWAY, 13", "LIQUIBASE, 11", "LIQUIBASE, 13", "BOOT_FLYWAY, 11", "BOOT_LIQUIBASE, 13"})
-    void upgradeKeepsRowsAndNeedsNoReplication(Way way, int version, Stack stack) throws Exception {
+    @CsvSource({"FLYWAY, 11", "LIQUIBASE, 13", "BOOT_FLYWAY, 13", "BOOT_LIQUIBASE, 11"})
+    void upgradeFromBeforeTheSignaturesNamesTheCommand(Way way, int version, Stack stack) throws Exception {
         Shop shop = new Shop(stack);
         try (Connection connection = shop.dataSource(shop.owner).getConnection()) {
             ReleasedSchema.install(connection, version, shop.ownership);
+        }
+
+        assertThatThrownBy(() -> shop.migrate(way))
+                .hasStackTraceContaining("tailrace db migrate --unsigned-messages refuse");
+
+        assertThat(shop.query("SELECT max(version) FROM tailrace.schema_version"))
+                .containsExactly(Integer.toString(version));
+    }
+
+    @Tag("long")
+    @ParameterizedTest
+    @EnumSource
+    void upgradeKeepsRowsAndNeedsNoReplication(Way way, Stack stack) throws Exception {
+        Shop shop = new Shop(stack);
+        try (Connection connection = shop.dataSource(shop.owner).getConnection()) {
+            ReleasedSchema.install(connection, 17, shop.ownership);
         }
         stack.execute(
                 PUBLISH,

@@ -13,10 +13,11 @@ import java.util.List;
 public final class ReleasedSchema {
     private ReleasedSchema() {}
 
+    /** @param version the schema version of one of the first three releases: 11, 13 or 17 */
     public static void install(Connection connection, int version, Ownership ownership) throws Exception {
         SqlTemplate template = SqlTemplate.of(TableNames.DEFAULT).with(ownership);
-        if (version == 13) {
-            SchemaJdbc.run(connection, read("0.2.0", "ALL"));
+        if (version > 11) {
+            SchemaJdbc.run(connection, InstallScript.wrapInTransaction(read(version == 13 ? "0.2.0" : "0.3.0", "ALL")));
         } else {
             SchemaJdbc.run(connection, "CREATE SCHEMA tailrace;" + template.fill(read("0.1.0", "schema_version")));
             for (Migration file : Migration.ALL) {

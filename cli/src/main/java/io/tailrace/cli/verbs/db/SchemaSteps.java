@@ -40,8 +40,8 @@ final class SchemaSteps {
             names = "--unsigned-messages",
             paramLabel = "<policy>",
             description = "accept or refuse WAL messages that applications write with pg_logical_emit_message."
-                    + " A new installation refuses them; an upgraded installation accepts them until you"
-                    + " choose refuse.")
+                    + " A new installation refuses them. One that is older than the signatures migrates only"
+                    + " after you have chosen.")
     private @Nullable Unsigned unsigned;
 
     /** @throws UsageError if a step needs tables outside the scope */
@@ -49,6 +49,13 @@ final class SchemaSteps {
         if (scope != Scope.ALL && (leanTables || tenantIndex || unsigned != null)) {
             throw new UsageError(
                     "--lean-tables, --tenant-index and --unsigned-messages have no effect with --only inbox");
+        }
+    }
+
+    /** Refuses to migrate an installation that must choose a policy for unsigned messages, unless the option does so. */
+    void requireAnswer(Connection connection, TableNames tables, Scope scope) throws SQLException {
+        if (scope == Scope.ALL && unsigned == null) {
+            Schema.requireAnswerOnUnsignedMessages(connection, tables);
         }
     }
 

@@ -64,25 +64,42 @@ class RecordedInstallationTest {
     Path directory;
 
     @ParameterizedTest
-    @CsvSource({
-        "installation-0.1.0.zip.gz, true",
-        "installation-0.1.0.zip.gz, false",
-        "installation-0.2.0.zip.gz, true",
-        "installation-0.2.0.zip.gz, false"
-    })
-    void everyRowArrivesOnce(String recorded, boolean migrated, Stack stack) throws Exception {
+    @CsvSource({"installation-0.1.0.zip.gz", "installation-0.2.0.zip.gz"})
+    void everyRowArrivesOnce(String recorded, Stack stack) throws Exception {
         try (ArchivedInstallation installation = restore(recorded, stack);
-                TestPipeline pipeline = open(installation, migrated, stack)) {
-            TestApplication app = TestApplication.attach(stack);
-            pipeline.start(PipelineStage.ROUTER, PipelineStage.ENGINE);
-            try (CommandExecutor executor = executor(pipeline, PAUSED, MISSING)) {
-                executor.start();
-                insertNewRows(app);
-                unblockAllRows(app, pipeline);
-                awaitAllDone(app);
-            }
-            assertResults(app, installation, pipeline);
+                TestPipeline pipeline = open(installation, false, stack)) {
+            finishEveryRow(installation, pipeline, stack);
         }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"installation-0.1.0.zip.gz, accept", "installation-0.2.0.zip.gz, refuse"})
+    void migrationAsksOnceAboutUnsignedMessagesAndNoRowIsLost(String recorded, String answer, Stack stack)
+            throws Exception {
+        try (ArchivedInstallation installation = restore(recorded, stack);
+                TestPipeline pipeline = open(installation, false, stack)) {
+            assertThat(pipeline.run("db migrate", 3))
+                    .contains("--unsigned-messages " + answer)
+                    .doesNotContain("applied");
+            assertThat(pipeline.run("db migrate --unsigned-messages " + answer))
+                    .contains("applied", "unsigned messages are " + answer);
+            assertThat(pipeline.run("db migrate")).contains("up to date");
+
+            finishEveryRow(installation, pipeline, stack);
+        }
+    }
+
+    private static void finishEveryRow(ArchivedInstallation installation, TestPipeline pipeline, Stack stack)
+            throws Exception {
+        TestApplication app = TestApplication.attach(stack);
+        pipeline.start(PipelineStage.ROUTER, PipelineStage.ENGINE);
+        try (CommandExecutor executor = executor(pipeline, PAUSED, MISSING)) {
+            executor.start();
+            insertNewRows(app);
+            unblockAllRows(app, pipeline);
+            awaitAllDone(app);
+        }
+        assertResults(app, installation, pipeline);
     }
 
     /** Like {@link #everyRowArrivesOnce}, with the features of 0.3.0. */
