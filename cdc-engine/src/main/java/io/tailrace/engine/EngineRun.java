@@ -161,6 +161,7 @@ final class EngineRun {
                         preflight.assess(facts, last, ids.rawEvents(), ids.rawCommands()), rawProducer)
                 .withDefaultTimes(progress.databaseNowMicros() / 1_000);
         source.markStarted();
+        source.endUnmarkedScrubs();
         avoidStandingIn(from);
         int maxRecordBytes = topics.maxRecordBytes(compression);
         source.storeRecordLimit(maxRecordBytes);

@@ -4,9 +4,11 @@ import static io.tailrace.engine.EngineFixture.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.tailrace.broker.topic.Horizon;
 import io.tailrace.contract.StartRefused;
+import io.tailrace.contract.config.RedactConfig;
 import io.tailrace.engine.publish.EngineTopics;
 import io.tailrace.engine.recovery.RecoveryReport;
 import io.tailrace.engine.recovery.RecoveryRequest;
@@ -24,6 +26,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
@@ -44,6 +47,10 @@ class RecoveryTest {
             INSERT INTO tailrace.outbox (event_name, event_version, ordering_key, payload, headers, tenant_id, user_roles, traceparent)
             VALUES ('sales.order-placed', 2, 'k%s', '{"n": 1e3, "n": "ü"}', '{"colour": "blue"}', 't', 'a,b', '00-x')""";
 
+    private static final String CARD_ROW = """
+            INSERT INTO tailrace.outbox (id, event_name, ordering_key, payload, headers)
+            VALUES (lpad('%d', 32, '0')::uuid, 'a.card', 'k', '{"card": %s}', %s)""";
+
     @Test
     void recoveryThatLosesItsLeaseSaysSoAndCanBeRepeated(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
@@ -59,6 +66,66 @@ class RecoveryTest {
                         new EngineOperations(config(stack)).recover(request, Clock.systemUTC(), endLeaseAtEachStep))
                 .hasMessageContainingAll("The lease on the slot is lost", "try again");
         assertThat(recover(stack, request).publishedEvents()).isOne();
+    }
+
+    /** A null that the application wrote is no sign of scrubbing. */
+    @Test
+    void withholdsAndReportsScrubbedRows(Stack stack) throws Exception {
+        EngineFixture.migrate(stack);
+        stack.execute(
+                EngineFixture.dropSlotSql(slot(stack)),
+                CARD_ROW.formatted(1, "null", "'{\"tailrace-scrubbed\":\"true\"}'"),
+                CARD_ROW.formatted(2, "null", "'{\"note\":\"tailrace-scrubbed\"}'"),
+                CARD_ROW.formatted(3, "4711", "NULL"));
+
+        for (boolean isDryRun : List.of(true, false)) {
+            RecoveryReport report = recoverWithSecret(stack, isDryRun);
+            assertThat(report.compared().orElseThrow().events().missing()).isEqualTo(2);
+            assertThat(report.notes())
+                    .anySatisfy(note -> assertThat(note).contains("withheld: 1 event", new UUID(0, 1).toString()));
+        }
+        assertThat(publishedCards(stack)).containsExactly(2L, 3L);
+        assertThat(auditRecords(stack)).singleElement().asString().contains("\"withheldEvents\":1");
+    }
+
+    /** Earlier releases left no mark. */
+    @Test
+    void withholdsOlderRowWithANullSecretUnlessItWasNeverPublished(Stack stack) throws Exception {
+        EngineFixture.migrate(stack);
+        stack.execute(
+                "INSERT INTO tailrace.unmarked_scrubs VALUES ('infinity')",
+                CARD_ROW.formatted(1, "null", "NULL"),
+                CARD_ROW.formatted(2, "4711", "NULL"));
+        try (EngineFixture fixture = new EngineFixture(stack).started()) {
+            stack.reader().awaitCount(2, EngineFixture.TIMEOUT, fixture.topics.rawEvents());
+        }
+        stack.execute(EngineFixture.dropSlotSql(slot(stack)), CARD_ROW.formatted(3, "null", "NULL"));
+        assertThat(recoverWithSecret(stack, false).publishedEvents()).isOne();
+
+        String raw = stack.namespace() + ".raw.events";
+        try (Admin admin = stack.admin()) {
+            admin.deleteTopics(List.of(raw)).all().get();
+        }
+        await().atMost(EngineFixture.TIMEOUT).until(() -> !stack.topics().contains(raw));
+        // The engine's start has set the end of the upgrade a month ahead.
+        stack.execute(
+                "UPDATE tailrace.unmarked_scrubs SET until = now() WHERE until < now() + interval '31 days'",
+                CARD_ROW.formatted(4, "null", "NULL"));
+        assertThat(recoverWithSecret(stack, false).notes()).anyMatch(note -> note.contains("withheld: 2 events"));
+        assertThat(publishedCards(stack)).containsExactly(2L, 4L);
+    }
+
+    private static RecoveryReport recoverWithSecret(Stack stack, boolean isDryRun) throws SQLException {
+        RedactConfig secrets = new RedactConfig(Map.of("*", List.of("card")), Map.of(), RedactConfig.Scrub.ON_DONE);
+        return new EngineOperations(config(stack).with(secrets))
+                .recover(request(RecoveryMode.FROM_TABLE, isDryRun), Clock.systemUTC(), line -> {});
+    }
+
+    private static List<Long> publishedCards(Stack stack) {
+        return named(stack, "raw.events", "a.card").stream()
+                .map(record -> UUID.fromString(EngineFixture.header(record, "ce_id")))
+                .map(UUID::getLeastSignificantBits)
+                .toList();
     }
 
     @Test

@@ -20,6 +20,7 @@ import io.tailrace.contract.Health;
 import io.tailrace.contract.Health.State;
 import io.tailrace.contract.Part;
 import io.tailrace.contract.StartRefused;
+import io.tailrace.contract.config.RedactConfig;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.config.WebhookSettings;
@@ -330,7 +331,7 @@ public final class ExecutorPart implements Part {
                 "Handlers registered in this executor: {}; source={}",
                 handlers.names().isEmpty() ? "none for commands" : String.join(", ", new TreeSet<>(handlers.names())),
                 config.source().name());
-        if (config.redact().scrubs()) {
+        if (config.redact().scrub() == RedactConfig.Scrub.ON_DONE) {
             workers.closeOnStop(new SecretScrubber(config, workers.pool(), workers.metrics, clock))
                     .start();
         }

@@ -10,7 +10,6 @@ import io.tailrace.contract.format.Contracts;
 import io.tailrace.contract.name.NamePattern;
 import io.tailrace.contract.name.RowName;
 import io.tailrace.contract.record.Place;
-import io.tailrace.contract.redact.Secrets;
 import io.tailrace.executor.claim.ClaimRequest;
 import io.tailrace.executor.claim.EventContent;
 import io.tailrace.executor.handler.Handlers;
@@ -70,7 +69,6 @@ public final class FastPath implements AutoCloseable {
     private final PauseTable pauseTable;
     private final LimitRules limits;
     private final Contracts contracts;
-    private final Secrets scrubbed;
     private final SingleRowRunner runner;
     private final HandlerWatchdog watchdog = new HandlerWatchdog();
     private final HandlerMetrics metrics;
@@ -91,7 +89,7 @@ public final class FastPath implements AutoCloseable {
          */
         FAILED,
         /**
-         * The event is malformed, violates its contract, has a null or empty secret that may have been scrubbed, or does
+         * The event is malformed, violates its contract, has lost its secrets to scrubbing, or does
          * not match the subscription; or its handler is missing or switched off here.
          */
         NOT_TAKEN,
@@ -148,7 +146,6 @@ public final class FastPath implements AutoCloseable {
         this.pauseTable = new PauseTable(config.source().tables(), subscription);
         this.limits = new LimitRules(config.limits(), subscription);
         this.contracts = ContractsConfig.of(configured).contracts();
-        this.scrubbed = config.redact().scrubs() ? config.redact().secrets() : Secrets.NONE;
         Channel channel = Channel.of(config, new ChannelHandlers(subscription, handlers), clock, () -> 0.5);
         HandlerInvoker invoker = new HandlerInvoker(channel, watchdog, metrics::recordDuration);
         this.runner = new SingleRowRunner(channel, invoker, Connection::commit);
@@ -247,12 +244,13 @@ public final class FastPath implements AutoCloseable {
             return withOutcome(id, Outcome.WAITING);
         }
         ConnectionCallback<Dispatched> run = connection -> {
-            Optional<OutboxRow> loaded = outbox.find(connection, id);
+            Optional<Loaded> loaded = load(connection, id);
             if (loaded.isEmpty()) {
                 return withOutcome(id, Outcome.NOT_FOUND);
             }
-            return mayRun(loaded.get())
-                    ? toDispatched(id, runner.run(connection, request(loaded.get())))
+            return loaded.get().mayRun()
+                    ? toDispatched(
+                            id, runner.run(connection, request(loaded.get().row())))
                     : withOutcome(id, Outcome.NOT_TAKEN);
         };
         Optional<Transactions> manager = handlers.handlers().transactions();
@@ -260,24 +258,33 @@ public final class FastPath implements AutoCloseable {
             if (manager.isEmpty()) {
                 return withConnection(connections, run);
             }
-            Optional<OutboxRow> loaded = read(connections, connection -> outbox.find(connection, id));
-            return loaded.isPresent()
-                    ? runManaged(manager.get(), connections, loaded.get())
-                    : withOutcome(id, Outcome.NOT_FOUND);
+            Optional<Loaded> loaded = read(connections, connection -> load(connection, id));
+            if (loaded.isEmpty() || !loaded.get().mayRun()) {
+                return withOutcome(id, loaded.isEmpty() ? Outcome.NOT_FOUND : Outcome.NOT_TAKEN);
+            }
+            return toDispatched(
+                    id,
+                    runner.runManaged(
+                            manager.get(), connections, request(loaded.get().row())));
         } catch (SQLException e) {
             return failed(id, e);
         }
     }
 
-    private Dispatched runManaged(Transactions manager, DataSource connections, OutboxRow event) throws SQLException {
-        return mayRun(event)
-                ? toDispatched(event.id(), runner.runManaged(manager, connections, request(event)))
-                : withOutcome(event.id(), Outcome.NOT_TAKEN);
-    }
+    /** @param mayRun false if the event is left to the router, which delivers it as it was inserted or makes its dead letter */
+    private record Loaded(OutboxRow row, boolean mayRun) {}
 
-    /** Any other event is left to the router, which delivers it as it was inserted or makes its dead letter. */
-    private boolean mayRun(OutboxRow event) {
-        return event.forHandler(scrubbed, contracts).isPresent();
+    private Optional<Loaded> load(Connection connection, UUID id) throws SQLException {
+        OutboxRow row = outbox.find(connection, id).orElse(null);
+        return row == null
+                ? Optional.empty()
+                : Optional.of(new Loaded(
+                        row,
+                        row.forHandler(contracts).isPresent()
+                                && !outbox.mayBeScrubbed(
+                                        connection,
+                                        row,
+                                        runner.channel().secrets().current().erased())));
     }
 
     /** Builds the same request as a first delivery through Kafka. */

@@ -295,13 +295,23 @@ class FastPathTest {
             UUID whole = two.publish(null);
             UUID scrubbed = two.publish(null);
             UUID malformed = two.publish(null);
-            stack.execute("UPDATE tailrace.outbox SET payload = '{\"n\": null}' WHERE id = '" + scrubbed + "'");
-            stack.execute("UPDATE tailrace.outbox SET headers = '{\"a\": [1]}' WHERE id = '" + malformed + "'");
+            UUID older = two.publish(null);
+            String update = "UPDATE tailrace.outbox SET payload = '{\"n\": null}', headers = %s WHERE id = '%s'";
+            stack.execute(
+                    update.formatted("NULL", whole),
+                    update.formatted("'{\"tailrace-scrubbed\":\"true\"}'", scrubbed),
+                    update.formatted("'{\"a\": [1]}'", malformed),
+                    update.formatted("NULL", older));
 
             assertThat(dispatchWithSecret(two, RedactConfig.Scrub.ON_DONE, List.of(whole, scrubbed, malformed)))
                     .containsExactly(Outcome.HANDLED, Outcome.NOT_TAKEN, Outcome.NOT_TAKEN);
             assertThat(two.row(scrubbed)).isEqualTo("none");
-            assertThat(dispatchWithSecret(two, RedactConfig.Scrub.NEVER, List.of(scrubbed)))
+
+            stack.execute("INSERT INTO tailrace.unmarked_scrubs VALUES ('infinity')");
+            assertThat(dispatchWithSecret(two, RedactConfig.Scrub.ON_DONE, List.of(older)))
+                    .as("an earlier release leaves no mark")
+                    .containsExactly(Outcome.NOT_TAKEN);
+            assertThat(dispatchWithSecret(two, RedactConfig.Scrub.NEVER, List.of(older)))
                     .as("without scrubbing, a null is the application's own")
                     .containsExactly(Outcome.HANDLED);
         }

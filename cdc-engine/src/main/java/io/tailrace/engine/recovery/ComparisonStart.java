@@ -67,6 +67,23 @@ final class ComparisonStart {
                 .max(Comparator.naturalOrder());
     }
 
+    /**
+     * Returns the time after which Kafka has lost no record, so that a later row without one was never published. Empty
+     * if Kafka may have lost a topic, or the end of one, in which case the slot would be ahead of the position.
+     */
+    Optional<Instant> lastLostRecord(Instant now) {
+        boolean isSlotLost = assessment.facts().slot().isEmpty()
+                || !assessment.sourceProblems().isEmpty();
+        Instant keptSince = Stream.concat(scanner.completeSince(now).stream(), horizon.map(Horizon::time).stream())
+                .max(Comparator.naturalOrder())
+                .orElse(Instant.EPOCH);
+        return assessment
+                .lastPosition()
+                .filter(any -> !assessment.topicsMayBeRecreated() && (isSlotLost || assessment.isResumable()))
+                .map(last -> Instant.ofEpochMilli(last.history().readUpToMs()))
+                .map(readUpTo -> readUpTo.isBefore(keptSince) ? readUpTo : keptSince);
+    }
+
     /** A horizon divides rows by their insert, and the position of a move has divided them by their commit. */
     private void requirePassed(Horizon limit) {
         assessment

@@ -16,6 +16,7 @@ import io.tailrace.engine.publish.RawProducer;
 import io.tailrace.engine.publish.RivalEngineCheck;
 import io.tailrace.engine.source.CommitProbe;
 import io.tailrace.engine.source.RecreatedSlot;
+import io.tailrace.engine.source.ScrubbedEvents;
 import io.tailrace.engine.source.SlotBacklog;
 import io.tailrace.engine.source.SlotLease;
 import io.tailrace.engine.source.SourceConnections;
@@ -161,7 +162,11 @@ public final class GapRecovery {
         try (TableTopicComparison comparison = TableTopicComparison.open(connections, preflight)) {
             RawTopicScanner scanner = new RawTopicScanner(config, comparison, progress).scan(assessment.resourceIds());
             comparison.compare(Optional.empty(), comparisonStart(assessment, scanner));
-            return buildResult(assessment, scanner, assessment.facts().flushLsn(), summarize(scanner, comparison))
+            return buildResult(
+                            assessment,
+                            scanner,
+                            assessment.facts().flushLsn(),
+                            summarize(assessment, scanner, comparison))
                     .report();
         }
     }
@@ -180,7 +185,7 @@ public final class GapRecovery {
                 comparison.compare(Optional.of(slot), since);
                 startLsn = slot.startLsn();
             }
-            RecoveryReport.ComparisonSummary compared = summarize(scanner, comparison);
+            RecoveryReport.ComparisonSummary compared = summarize(assessment, scanner, comparison);
             progress.accept("publishing %s and %s"
                     .formatted(
                             Plural.of(compared.events().missing(), "missing event"),
@@ -259,8 +264,13 @@ public final class GapRecovery {
                 List.copyOf(warnings));
     }
 
-    private RecoveryReport.ComparisonSummary summarize(RawTopicScanner scanner, TableTopicComparison comparison)
-            throws SQLException {
+    /** Also takes the scrubbed events out of the missing ones. */
+    private RecoveryReport.ComparisonSummary summarize(
+            PreflightResult assessment, RawTopicScanner scanner, TableTopicComparison comparison) throws SQLException {
+        ScrubbedEvents withheld = ScrubbedEvents.withhold(
+                comparison.missing(),
+                config.redact().with(source.declareSecrets(List.of())).erased(),
+                new ComparisonStart(config, assessment, scanner, warning -> {}).lastLostRecord(clock.instant()));
         long ambiguous = comparison.countMissingWithPublishedId();
         if (ambiguous > 0) {
             warnings.add(("the id of a published record is also that of %s. Each counts as a new event."
@@ -271,7 +281,8 @@ public final class GapRecovery {
                 scanner.count(RecordKind.EVENT),
                 scanner.count(RecordKind.COMMAND),
                 comparison.countEvents(),
-                comparison.countCommands());
+                comparison.countCommands(),
+                withheld);
     }
 
     /** The time from which rows are compared with records; empty for all rows. */

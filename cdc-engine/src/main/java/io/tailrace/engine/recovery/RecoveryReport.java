@@ -1,5 +1,6 @@
 package io.tailrace.engine.recovery;
 
+import io.tailrace.engine.source.ScrubbedEvents;
 import io.tailrace.engine.source.TableTopicComparison;
 import java.util.List;
 import java.util.Optional;
@@ -38,5 +39,6 @@ public record RecoveryReport(
             long rawEvents,
             long rawCommands,
             TableTopicComparison.EventCounts events,
-            TableTopicComparison.CommandCounts commands) {}
+            TableTopicComparison.CommandCounts commands,
+            ScrubbedEvents withheld) {}
 }

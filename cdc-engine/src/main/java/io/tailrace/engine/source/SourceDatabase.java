@@ -13,6 +13,7 @@ import io.tailrace.engine.preflight.SourceState.TransactionStatus;
 import io.tailrace.postgres.DataOrigin;
 import io.tailrace.postgres.Sql;
 import io.tailrace.postgres.format.Lsn;
+import io.tailrace.postgres.outbox.ScrubMark;
 import io.tailrace.schema.Publication;
 import io.tailrace.schema.SecretTable;
 import java.nio.charset.StandardCharsets;
@@ -196,6 +197,14 @@ public final class SourceDatabase {
     public void markStarted() throws SQLException {
         updateIfMigrated(RESTORE_HIGHEST_LIMIT, DEFAULT_EMIT_BYTES);
         update("started_at = now() WHERE slot = ? AND started_at IS NULL", preflight.slotName());
+    }
+
+    /** See {@link ScrubMark#endUnmarkedScrubs}. */
+    public void endUnmarkedScrubs() throws SQLException {
+        try (Connection connection = connections.openSql(applicationName)) {
+            Sql.run(connection, "SET synchronous_commit = local");
+            ScrubMark.endUnmarkedScrubs(connection, preflight.tables());
+        }
     }
 
     /**

@@ -334,9 +334,9 @@ final class Identities {
         if (payload == null) {
             return false;
         }
-        Optional<Bytes> scrubbed = config.redact().scrubs()
-                ? config.redact().secrets().ofEvent(row.name()).scrub(payload, row.isJson() ? "application/json" : null)
-                : Optional.of(payload);
+        Optional<Bytes> scrubbed = table.erasedSecrets(config)
+                .ofEvent(row.name())
+                .redact(payload, row.isJson() ? "application/json" : null);
         if (stored.payloadSha() == null) {
             return scrubbed.isEmpty();
         }

@@ -1,11 +1,14 @@
 package io.tailrace.executor.inbound;
 
+import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.Received;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.InboundOutcome;
+import io.tailrace.contract.redact.Secrets;
 import io.tailrace.postgres.Sql;
 import io.tailrace.postgres.format.HeadersColumn;
+import io.tailrace.schema.SecretTable;
 import java.sql.Array;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -164,6 +167,13 @@ public final class InboundRecords {
                 "SELECT %1$s FROM %2$s WHERE id = ? AND %1$s IS NOT NULL".formatted(PAYLOAD, outbox),
                 row -> Bytes.of(row.getBytes(1)),
                 id);
+    }
+
+    /** Returns the paths that scrubbing erases from the stored rows. */
+    Secrets erasedSecrets(TailraceConfig config) throws SQLException {
+        return new SecretTable(config.source().tables())
+                .readWith(connection, config.redact())
+                .erased();
     }
 
     /**

@@ -8,6 +8,7 @@ import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.event.StoredEvent;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
+import io.tailrace.contract.redact.Secrets;
 import io.tailrace.executor.claim.Claim;
 import io.tailrace.executor.claim.CustomHeaders;
 import io.tailrace.executor.claim.EventContent;
@@ -28,9 +29,10 @@ public record PayloadLoader(TailraceConfig config) {
      * Returns the claim with its payload. Empty if the record omits the payload, and neither place has it whole.
      *
      * @param record the headers of the claim's record
+     * @param erased the paths that scrubbing erases
      * @throws KafkaException if Kafka does not respond in time
      */
-    Optional<Claim> load(Connection connection, Claim claim, Headers record) throws SQLException {
+    Optional<Claim> load(Connection connection, Claim claim, Headers record, Secrets erased) throws SQLException {
         EventContent event = claim.request().event();
         if (event == null || !event.payloadOmitted()) {
             return Optional.of(claim);
@@ -38,7 +40,7 @@ public record PayloadLoader(TailraceConfig config) {
         Optional<StoredEvent> found = readRawTopic(claim, event);
         // A record that was made from the inbox row alone has no commit time, nor the tenant that identifies its event.
         if (found.isEmpty() && record.text(HeaderName.CE_TIME).isPresent()) {
-            found = readOutbox(connection, claim, event, record);
+            found = readOutbox(connection, claim, event, record, erased);
         }
         return found.map(stored -> claim.withPayload(stored.payload(), CustomHeaders.toJson(stored.headers())));
     }
@@ -53,19 +55,17 @@ public record PayloadLoader(TailraceConfig config) {
         }
     }
 
-    private Optional<StoredEvent> readOutbox(Connection connection, Claim claim, EventContent event, Headers record)
+    private Optional<StoredEvent> readOutbox(
+            Connection connection, Claim claim, EventContent event, Headers record, Secrets erased)
             throws SQLException {
         OutboxReader.Identity identity = new OutboxReader.Identity(
                 claim.id(),
                 event.name(),
                 record.textOrNull(HeaderName.CE_PARTITIONKEY),
                 event.origin().tenantId());
-        return new OutboxReader(config.source().tables())
-                .find(connection, identity)
+        OutboxReader outbox = new OutboxReader(config.source().tables());
+        return outbox.unlessScrubbed(connection, outbox.find(connection, identity), erased)
                 .filter(row -> row.version().equals(OptionalInt.of(event.version())))
-                .flatMap(row -> row.forHandler(
-                        config.redact().secrets(),
-                        ContractsConfig.of(config).contracts(),
-                        record.textOrNull(HeaderName.NULL_SECRETS)));
+                .flatMap(row -> row.forHandler(ContractsConfig.of(config).contracts()));
     }
 }

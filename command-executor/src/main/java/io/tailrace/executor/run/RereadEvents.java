@@ -33,9 +33,12 @@ final class RereadEvents {
                 || !Objects.requireNonNullElse(row.headersJson(), "").contains(Received.HEADER)) {
             return claim;
         }
-        return new OutboxReader(channel.source().tables())
-                .find(connection, claim.id())
-                .filter(stored -> isWholeCorrection(stored, channel))
+        OutboxReader outbox = new OutboxReader(channel.source().tables());
+        return outbox.unlessScrubbed(
+                        connection,
+                        outbox.find(connection, claim.id()),
+                        channel.secrets().current().erased())
+                .filter(RereadEvents::isWholeCorrection)
                 .map(stored -> withContent(claim, EventContent.of(stored)))
                 .filter(corrected -> corrected.name().equals(row.name()) || isTaken(corrected, channel))
                 .orElse(claim);
@@ -66,8 +69,8 @@ final class RereadEvents {
     }
 
     /** No contract applies to a received event. */
-    private static boolean isWholeCorrection(OutboxRow stored, Channel channel) {
-        return stored.forHandler(channel.secrets().current().erased(), Contracts.NONE)
+    private static boolean isWholeCorrection(OutboxRow stored) {
+        return stored.forHandler(Contracts.NONE)
                 .map(StoredEvent::headers)
                 .filter(headers -> headers.text(ReceivedRow.REREAD).isPresent())
                 .flatMap(Received::of)

@@ -129,8 +129,12 @@ final class RowClaimer {
             return new Claimed(claim, withoutRun);
         }
         try {
-            Optional<Claim> loaded =
-                    context.payloads().load(connection, claim, task.record().headers());
+            Optional<Claim> loaded = context.payloads()
+                    .load(
+                            connection,
+                            claim,
+                            task.record().headers(),
+                            context.channel().secrets().current().erased());
             if (loaded.isEmpty()) {
                 return new Claimed(claim, channel.policy(claim, task).payloadGone());
             }

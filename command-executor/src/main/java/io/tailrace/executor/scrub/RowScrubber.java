@@ -8,11 +8,14 @@ import io.tailrace.executor.claim.Claim;
 import io.tailrace.executor.claim.ClaimRequest;
 import io.tailrace.executor.connection.HandlerErrorKind;
 import io.tailrace.executor.metrics.ExecutorMetrics;
+import io.tailrace.schema.SecretTable;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Savepoint;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
+import java.util.UUID;
 import java.util.function.Supplier;
 import javax.sql.DataSource;
 import org.slf4j.Logger;
@@ -20,7 +23,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Erases secrets from finished rows. Any worker may scrub a command in the transaction that completes it. One thread may
- * scrub batches, each in one transaction, or on error in one transaction per row.
+ * scrub batches, each in one transaction, or on error in one transaction per row. An event that a subscription still needs
+ * goes to the {@link WaitingTable} instead.
  *
  * <table>
  * <caption>Handling of a row's error in a batch, by its {@link SqlStates} kind</caption>
@@ -34,9 +38,11 @@ public final class RowScrubber {
 
     private static final Logger LOG = LoggerFactory.getLogger(RowScrubber.class);
 
+    private final TailraceConfig config;
     private final Supplier<Secrets> secrets;
     private final ScrubTable events;
     private final ScrubTable commands;
+    private final WaitingTable waiting;
     private final ExecutorMetrics metrics;
 
     /** Whether the current database problem has been logged. */
@@ -47,6 +53,8 @@ public final class RowScrubber {
         this.secrets = secrets;
         this.events = ScrubTable.ofEvents(config.source().tables());
         this.commands = ScrubTable.ofCommands(config.source().tables());
+        this.waiting = new WaitingTable(config.source().tables());
+        this.config = config;
         this.metrics = metrics;
     }
 
@@ -80,6 +88,29 @@ public final class RowScrubber {
         }
     }
 
+    /** Returns the paths to erase, as they are now. */
+    Secrets readSecrets(DataSource pool) throws SQLException {
+        try (Connection connection = pool.getConnection()) {
+            return readSecrets(connection);
+        }
+    }
+
+    private Secrets readSecrets(Connection connection) throws SQLException {
+        return new SecretTable(config.source().tables())
+                .readWith(connection, config.redact())
+                .erased();
+    }
+
+    /** Returns the waiting requests that are due. They fall due again until {@link #scrub(DataSource, List)} ends them. */
+    List<ScrubRequest> takeDue(DataSource pool, int limit) throws SQLException {
+        try (Connection connection = pool.getConnection()) {
+            ScrubTable.setShortLockTimeout(connection);
+            List<ScrubRequest> due = waiting.takeDue(connection, readSecrets(connection), limit);
+            connection.commit();
+            return due;
+        }
+    }
+
     /**
      * Scrubs the rows and commits.
      *
@@ -91,29 +122,35 @@ public final class RowScrubber {
             return List.of();
         }
         try (Connection connection = pool.getConnection()) {
+            Takers takers =
+                    requests.stream().anyMatch(request -> request.delivery().isPresent())
+                            ? Takers.read(config, connection)
+                            : Takers.NONE;
             try {
-                return scrubInTransaction(connection, requests);
+                return scrubInTransaction(connection, requests, takers);
             } catch (SQLException error) {
                 LOG.debug("Erasing secrets in a batch failed; retrying row by row: {}", ScrubTable.describe(error));
                 // Throws when the connection is lost.
                 connection.rollback();
-                return scrubIndividually(connection, requests);
+                return scrubIndividually(connection, requests, takers);
             }
         }
     }
 
-    private List<ScrubRequest> scrubIndividually(Connection connection, List<ScrubRequest> requests)
+    private List<ScrubRequest> scrubIndividually(Connection connection, List<ScrubRequest> requests, Takers takers)
             throws SQLException {
         List<ScrubRequest> deferred = new ArrayList<>();
         SQLException databaseError = null;
         for (ScrubRequest request : requests) {
             try {
-                deferred.addAll(scrubInTransaction(connection, List.of(request)));
+                deferred.addAll(scrubInTransaction(connection, List.of(request), takers));
             } catch (SQLException error) {
                 connection.rollback();
                 FailureKind kind = SqlStates.kindOf(error.getSQLState()).orElse(FailureKind.TRANSIENT);
                 if (kind == FailureKind.ROW) {
                     reportRejected(request.toString(), error);
+                    waiting.delete(connection, request.hasWaited() ? List.of(request.id()) : List.of());
+                    connection.commit();
                 } else {
                     deferred.add(request);
                 }
@@ -137,22 +174,39 @@ public final class RowScrubber {
     }
 
     /** Includes the commit, because a deferred constraint may fail only there. */
-    private List<ScrubRequest> scrubInTransaction(Connection connection, List<ScrubRequest> requests)
+    private List<ScrubRequest> scrubInTransaction(Connection connection, List<ScrubRequest> requests, Takers takers)
             throws SQLException {
         List<ScrubRequest> deferred = new ArrayList<>();
         int scrubbed = 0;
         ScrubTable.setShortLockTimeout(connection);
+        Set<UUID> needed = waiting.findNeeded(
+                connection,
+                requests.stream().filter(request -> !request.isCommand()).toList(),
+                takers);
+        List<UUID> ended = new ArrayList<>();
         for (ScrubRequest request : requests) {
             ScrubTable table = request.isCommand() ? commands : events;
-            if (table.scrub(connection, request.row(), request.paths())) {
-                scrubbed++;
-            } else if (request.xid().isPresent()
+            boolean isFound = true;
+            if (request.paths().isEmpty()) {
+                ended.add(request.id());
+            } else if (request.isCommand() || !needed.contains(request.id())) {
+                isFound = table.scrub(connection, request.row(), request.paths());
+                scrubbed += isFound ? 1 : 0;
+                if (request.hasWaited()) {
+                    ended.add(request.id());
+                }
+            } else if (!request.hasWaited()) {
+                isFound = waiting.add(connection, request, takers);
+            }
+            // The commit was decoded but is not visible yet, because it waits for a standby.
+            if (!isFound
+                    && request.xid().isPresent()
                     && table.isNotYetVisible(
-                            connection, request.row().id(), request.xid().getAsLong())) {
-                // The commit was decoded but is not visible yet, because it waits for a standby.
+                            connection, request.id(), request.xid().getAsLong())) {
                 deferred.add(request);
             }
         }
+        waiting.delete(connection, ended);
         connection.commit();
         metrics.recordScrubbed(scrubbed);
         return deferred;

@@ -4,6 +4,7 @@ import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.redact.SecretPaths;
 import io.tailrace.postgres.Sql;
+import io.tailrace.postgres.outbox.ScrubMark;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Objects;
@@ -16,7 +17,8 @@ import org.postgresql.util.ServerErrorMessage;
 /**
  * Erases secret values from the payload and headers of finished rows. If the values cannot be removed individually, the
  * whole payload is erased. Scrubbing is idempotent, uses the id index and locks only the row. The update is not
- * captured, because the publication carries only inserts.
+ * captured, because the publication carries only inserts. It gives an event the {@link ScrubMark}; a command needs none,
+ * because a completed or cancelled one never runs again.
  */
 public final class ScrubTable {
 
@@ -49,8 +51,10 @@ public final class ScrubTable {
     private final String write;
     private final String notYetVisible;
     private final String setIdentity;
+    private final boolean marksRows;
 
-    private ScrubTable(String table, TableNames names, String finishedCondition, String name) {
+    private ScrubTable(String table, TableNames names, String finishedCondition, String name, boolean marksRows) {
+        this.marksRows = marksRows;
         read = READ.formatted(table, finishedCondition, name, LACKS_IDENTITY);
         setIdentity = "SELECT " + names.qualified("set_replica_identity") + "()";
         write = WRITE.formatted(table);
@@ -59,7 +63,7 @@ public final class ScrubTable {
 
     /** Scrubs the outbox. The caller must know that the events were delivered. */
     public static ScrubTable ofEvents(TableNames names) {
-        return new ScrubTable(names.qualified(names.outbox()), names, "true", "event_name");
+        return new ScrubTable(names.qualified(names.outbox()), names, "true", "event_name", true);
     }
 
     /** Scrubs completed and cancelled commands. */
@@ -68,7 +72,8 @@ public final class ScrubTable {
                 names.qualified(names.internalCommand()),
                 names,
                 "t.status IN ('COMPLETED', 'CANCELLED')",
-                "command_name");
+                "command_name",
+                false);
     }
 
     /** Applies until the current transaction ends. */
@@ -110,7 +115,7 @@ public final class ScrubTable {
                     write,
                     columns.json(),
                     binary == null ? null : binary.array(),
-                    columns.headers(),
+                    marksRows ? ScrubMark.addTo(columns.headers()) : columns.headers(),
                     row.id());
             Sql.run(connection, CHECK_CONSTRAINTS);
         }
@@ -159,7 +164,7 @@ public final class ScrubTable {
 
         private @Nullable Bytes redact(SecretPaths paths, @Nullable Bytes payload, String defaultType) {
             String type = Objects.requireNonNullElse(contentType, defaultType);
-            return payload == null ? null : paths.scrub(payload, type).orElse(null);
+            return payload == null ? null : paths.redact(payload, type).orElse(null);
         }
     }
 }

@@ -6,12 +6,9 @@ import io.tailrace.broker.client.KafkaErrors;
 import io.tailrace.broker.client.KafkaTimeouts;
 import io.tailrace.broker.client.Shared;
 import io.tailrace.broker.client.SharedKafka;
-import io.tailrace.broker.offsets.GroupOffsetInitializer;
 import io.tailrace.broker.read.ConsumerPositions;
 import io.tailrace.broker.topic.KeyPartitions;
-import io.tailrace.broker.topic.RecordedSubscriptions;
 import io.tailrace.contract.BackgroundLoop;
-import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.redact.Secrets;
 import io.tailrace.executor.metrics.ExecutorMetrics;
@@ -22,13 +19,10 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Stream;
 import javax.sql.DataSource;
-import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
-import org.apache.kafka.clients.consumer.InvalidOffsetException;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.KafkaException;
@@ -41,9 +35,12 @@ import org.slf4j.LoggerFactory;
  *
  * <p>An offset is committed after its row is scrubbed or permanently rejected. A crash in between repeats the scrub,
  * which is idempotent. A locked or not yet visible row is retried while later rows proceed, and the committed offset
- * stays before it.
+ * stays before it. A group that has lost its offsets begins again at the earliest record.
  *
- * <p>The scrubber has its own thread and waits out database and broker outages. Its failures only raise the lag metric
+ * <p>An event that a subscription still needs waits in the {@link WaitingTable}, which the scrubber reads between its
+ * polls. The inbox is the only evidence that a subscription has finished, so no way to a handler has to report that.
+ *
+ * <p>The scrubber joins its group only once the settings or the database have a path to erase. It has its own thread and waits out database and broker outages. Its failures only raise the lag metric
  * and do not delay deliveries or handlers.
  */
 public final class SecretScrubber implements AutoCloseable {
@@ -52,6 +49,9 @@ public final class SecretScrubber implements AutoCloseable {
 
     /** The wait after a failure, and between two retries of deferred rows. */
     private static final Duration BACKOFF = Duration.ofSeconds(1);
+
+    /** The wait between two looks for stored paths, while there is nothing to erase. */
+    private static final Duration IDLE_INTERVAL = Duration.ofSeconds(10);
 
     private static final Duration POLL_TIMEOUT = Duration.ofMillis(200);
 
@@ -73,11 +73,12 @@ public final class SecretScrubber implements AutoCloseable {
     private final RowScrubber rows;
     private final ExecutorMetrics metrics;
     private final InstantSource clock;
-    private final Secrets secrets;
     private final BackgroundLoop loop =
             BackgroundLoop.paced("tailrace-executor-scrub", BACKOFF, this::run, this::failUnexpectedly);
-    private boolean offsetsInitialized;
     private boolean logged;
+
+    /** Whether there has been something to erase. */
+    private volatile boolean isActive;
 
     /** The epoch milliseconds of the oldest pending scrub, or {@link #NO_LAG}. */
     private volatile long lagSinceMillis;
@@ -89,12 +90,28 @@ public final class SecretScrubber implements AutoCloseable {
         this.rows = new RowScrubber(config, () -> Secrets.NONE, metrics);
         this.metrics = metrics;
         this.clock = clock;
-        this.secrets = config.redact().secrets();
     }
 
     public void start() {
-        metrics.registerScrubLag(this::lagSeconds);
+        if (config.redact().scrubs()) {
+            activate();
+        }
         loop.start();
+    }
+
+    private void activate() {
+        isActive = true;
+        metrics.registerScrubLag(this::lagSeconds);
+    }
+
+    /** An outage is not worth a warning here, because most installations have nothing to erase. */
+    private boolean hasStoredPaths() {
+        try {
+            return !rows.readSecrets(pool).isEmpty();
+        } catch (SQLException outage) {
+            LOG.debug("Failed to read the paths of secrets: {}", ScrubTable.describe(outage));
+            return false;
+        }
     }
 
     private double lagSeconds() {
@@ -116,11 +133,14 @@ public final class SecretScrubber implements AutoCloseable {
 
     private Duration run() {
         try {
-            initializeOffsets();
+            if (!isActive) {
+                if (!hasStoredPaths()) {
+                    return IDLE_INTERVAL;
+                }
+                activate();
+            }
             consume();
             return Duration.ZERO;
-        } catch (StartRefused | InvalidOffsetException e) {
-            giveUp(String.valueOf(e.getMessage()));
         } catch (KafkaException | SQLException outage) {
             logOutage(outage);
         } catch (RuntimeException bug) {
@@ -133,42 +153,18 @@ public final class SecretScrubber implements AutoCloseable {
         return BACKOFF;
     }
 
-    private void giveUp(String cause) {
-        LOG.error(
-                "Erasing of secrets has stopped; finished rows keep their secrets"
-                        + " until you correct this and restart the executor: source={} {}",
-                config.source().name(),
-                cause);
-        loop.stop();
-    }
-
     /** After an {@link Error} a new consumer is likely to fail too, and each would rebalance the whole group. */
     private void failUnexpectedly(Throwable error) {
-        LOG.error("Unexpected error while erasing secrets from finished rows", error);
-        giveUp(error.toString());
+        LOG.error(
+                "Erasing of secrets has stopped; finished rows keep their secrets until you restart the executor: source={}",
+                config.source().name(),
+                error);
+        loop.stop();
         markLagging(clock.millis());
     }
 
     private String group() {
         return config.namespace().scrubGroup(config.source().name());
-    }
-
-    private void initializeOffsets() {
-        if (offsetsInitialized) {
-            return;
-        }
-        try (Admin admin = KafkaClients.admin(config.kafka())) {
-            List<TopicPartition> incomplete = new GroupOffsetInitializer(admin, config, group())
-                    .ensureOffsets(config.topicNames().doneNotes());
-            if (!incomplete.isEmpty()) {
-                LOG.warn(
-                        "Some finished rows may keep their secrets: Kafka deleted the records of their completion before they were read:"
-                                + " source={} partitions={}",
-                        config.source().name(),
-                        incomplete);
-            }
-        }
-        offsetsInitialized = true;
     }
 
     @SuppressWarnings({"deprecation", "removal"}) // kafka-clients 3.9 lacks the replacement.
@@ -180,14 +176,17 @@ public final class SecretScrubber implements AutoCloseable {
             List<ScrubRequest> deferred = new ArrayList<>();
             Map<TopicPartition, OffsetAndMetadata> committed = Map.of();
             long lastRetryMillis = clock.millis();
+            long nextDueMillis = clock.millis();
             while (!loop.isStopped()) {
                 consumer.resume(consumer.paused());
                 if (deferred.size() >= MAX_DEFERRED) {
                     consumer.pause(consumer.assignment());
                 }
-                ConsumerRecords<byte[], byte[]> records = consumer.poll(POLL_TIMEOUT);
+                ConsumerRecords<byte[], byte[]> records =
+                        consumer.poll(clock.millis() < nextDueMillis ? POLL_TIMEOUT : Duration.ZERO);
                 // The new owner of a revoked partition reads its requests again.
-                deferred.removeIf(request -> !consumer.assignment().contains(request.partition()));
+                deferred.removeIf(request ->
+                        !consumer.assignment().contains(request.requireNote().partition()));
                 if (!deferred.isEmpty() && clock.millis() - lastRetryMillis >= BACKOFF.toMillis()) {
                     retryNext(deferred);
                     lastRetryMillis = clock.millis();
@@ -199,15 +198,30 @@ public final class SecretScrubber implements AutoCloseable {
                     committed = offsets;
                     logged = false;
                 }
+                if (clock.millis() >= nextDueMillis && !scrubDue()) {
+                    nextDueMillis = clock.millis() + BACKOFF.toMillis();
+                }
                 if (isCaughtUp(consumer)) {
                     lagSinceMillis = deferred.stream()
-                            .mapToLong(ScrubRequest::timestampMillis)
+                            .mapToLong(request -> request.requireNote().timestampMillis())
                             .min()
                             .orElse(NO_LAG);
                 }
             }
         } finally {
             consumer.close(CLOSE_TIMEOUT);
+        }
+    }
+
+    /** Returns whether more waiting requests may be due. A failure keeps the consumer in its group. */
+    private boolean scrubDue() {
+        try {
+            List<ScrubRequest> due = rows.takeDue(pool, MAX_POLL_RECORDS);
+            rows.scrub(pool, due);
+            return due.size() == MAX_POLL_RECORDS;
+        } catch (SQLException outage) {
+            logOutage(outage);
+            return false;
         }
     }
 
@@ -219,17 +233,14 @@ public final class SecretScrubber implements AutoCloseable {
         deferred.addAll(failed);
     }
 
-    private List<ScrubRequest> requests(ConsumerRecords<byte[], byte[]> records) {
+    private List<ScrubRequest> requests(ConsumerRecords<byte[], byte[]> records) throws SQLException {
+        // Read after the records, so that it has each path for which a router has requested a scrub.
+        Secrets secrets = records.isEmpty() ? Secrets.NONE : rows.readSecrets(pool);
         List<ScrubRequest> requests = new ArrayList<>();
         for (ConsumerRecord<byte[], byte[]> record : records) {
             ScrubRequest.decode(record, config.ceSource(), secrets).ifPresent(requests::add);
         }
-        if (requests.stream().anyMatch(ScrubRequest::isOfDeliveredEvent)) {
-            // The router has left out only the events of the subscriptions that were enrolled, or that it configures.
-            Stream.concat(config.subscriptions().stream(), new RecordedSubscriptions(config).read().values().stream())
-                    .forEach(subscription -> requests.removeIf(request -> request.isNeededBy(subscription)));
-        }
-        requests.forEach(request -> markLagging(request.timestampMillis()));
+        requests.forEach(request -> markLagging(request.requireNote().timestampMillis()));
         return requests;
     }
 
@@ -240,7 +251,8 @@ public final class SecretScrubber implements AutoCloseable {
     private static Map<TopicPartition, OffsetAndMetadata> finishedOffsets(
             KafkaConsumer<?, ?> consumer, List<ScrubRequest> deferred) {
         Map<TopicPartition, Long> first = new HashMap<>(ConsumerPositions.known(consumer));
-        deferred.forEach(request -> first.merge(request.partition(), request.offset(), Math::min));
+        deferred.forEach(request -> first.merge(
+                request.requireNote().partition(), request.requireNote().offset(), Math::min));
         Map<TopicPartition, OffsetAndMetadata> offsets = new HashMap<>();
         first.forEach((partition, offset) -> offsets.put(partition, new OffsetAndMetadata(offset)));
         return offsets;
@@ -256,6 +268,7 @@ public final class SecretScrubber implements AutoCloseable {
     private Map<String, Object> settings() {
         Map<String, Object> settings = ClientSettings.consumer(config.kafka());
         settings.put(ConsumerConfig.GROUP_ID_CONFIG, group());
+        settings.put(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "earliest");
         KafkaTimeouts.addGroupMember(settings);
         settings.put(ConsumerConfig.MAX_POLL_RECORDS_CONFIG, MAX_POLL_RECORDS);
         KeyPartitions.useAssignor(settings, config, KeyPartitions.OriginalCountRangeAssignor.class);

@@ -71,7 +71,8 @@ class ScrubTableTest {
                 .as("fields, elements and values of unexpected shape are erased; whitespace and escapes are kept")
                 .isEqualTo(
                         "{ \"customer\":{\"card\":null,\"name\":\"\\u00e9\"}, \"lines\":[{\"pin\":null},{\"pin\":null},null], \"total\":null }");
-        assertThat(column(id, "headers::text")).isEqualTo("{\"API-Key\":\"\",\"region\":\"eu\"}");
+        assertThat(column(id, "headers::text"))
+                .isEqualTo("{\"tailrace-scrubbed\":\"true\",\"API-Key\":\"\",\"region\":\"eu\"}");
         assertThat(column(id, "event_name || ordering_key || tenant_id")).isEqualTo("sales.placedkacme");
 
         String ctid = column(id, "ctid::text");
@@ -90,8 +91,23 @@ class ScrubTableTest {
         }
         assertThat(column(json, "convert_from(payload_binary, 'UTF8')")).isEqualTo("{\"customer\":{\"card\":null}}");
         assertThat(column(other, "payload_binary::text")).isNull();
-        assertThat(column(other, "headers::text")).isEqualTo("{\"region\":\"eu\"}");
+        assertThat(column(other, "headers::text")).isEqualTo("{\"tailrace-scrubbed\":\"true\",\"region\":\"eu\"}");
         assertThat(column(untyped, "payload_binary::text")).isNull();
+    }
+
+    @Test
+    void erasesEveryNameThatIsHiddenAndMarksOnlyChangedRows() throws SQLException {
+        SecretPaths paths = SecretPaths.of(List.of("cardNumber", "headers.*"));
+        UUID changed = insertEvent("{\"card_number\":1,\"CardNumber\":2,\"card\":3}", null, null, " { } ");
+        UUID unchanged = insertEvent("{\"cardNumber\":null}", null, null, null);
+
+        assertThat(events.scrub(connection, changed, paths)).isTrue();
+        assertThat(events.scrub(connection, changed, paths)).isFalse();
+        assertThat(events.scrub(connection, unchanged, paths)).isFalse();
+
+        assertThat(column(changed, "concat(payload, headers)"))
+                .isEqualTo("{\"card_number\":null,\"CardNumber\":null,\"card\":3}{\"tailrace-scrubbed\":\"true\"}");
+        assertThat(column(unchanged, "headers::text")).isNull();
     }
 
     @Test

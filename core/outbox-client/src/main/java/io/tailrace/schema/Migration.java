@@ -120,6 +120,7 @@ record Migration(Kind kind, int version, String description, Scope part, List<St
             versioned(22, "run_log", Scope.ALL, "run_log"),
             versioned(23, "tenant_index", Scope.ALL),
             SECRET_PATHS,
+            versioned(24, "scrubbed_rows", Scope.ALL, "waiting_scrub", "unmarked_scrubs"),
             repeatable("inbox", Scope.INBOX),
             repeatable("delivery_claims", Scope.INBOX),
             repeatable("messages", Scope.ALL),

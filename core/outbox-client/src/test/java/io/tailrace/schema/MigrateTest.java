@@ -74,6 +74,7 @@ class MigrateTest {
                         "applied V022 run_log",
                         "applied V023 tenant_index",
                         "applied V024 secret_paths",
+                        "applied V024 scrubbed_rows",
                         "applied R inbox",
                         "applied R delivery_claims",
                         "applied R messages",

@@ -83,7 +83,7 @@ class PartRolesTest {
             stack.execute(
                     "GRANT EXECUTE ON ALL FUNCTIONS IN SCHEMA tailrace TO \"%s\", \"%s\"".formatted(executor, nearly),
                     "REVOKE EXECUTE ON FUNCTION tailrace.emit FROM " + TableNames.quoted(nearly),
-                    "GRANT DELETE ON tailrace.outbox TO " + TableNames.quoted(executor),
+                    "GRANT UPDATE, DELETE ON tailrace.outbox TO " + TableNames.quoted(executor),
                     "GRANT INSERT ON tailrace.outbox TO " + TableNames.quoted(nearly),
                     "CREATE FUNCTION tailrace.own() RETURNS int RETURN 1",
                     "REVOKE ALL ON FUNCTION tailrace.own FROM PUBLIC");
@@ -95,6 +95,9 @@ class PartRolesTest {
             assertThat(mayMovePositions(connection, TableNames.DEFAULT, executor))
                     .isTrue();
             assertThat(mayMovePositions(connection, TableNames.DEFAULT, nearly)).isFalse();
+            String mayScrub = "SELECT WHERE has_table_privilege(?, 'tailrace.waiting_scrub', 'INSERT')";
+            assertThat(SchemaJdbc.exists(connection, mayScrub, executor)).isTrue();
+            assertThat(SchemaJdbc.exists(connection, mayScrub, nearly)).isFalse();
             assertThat(report.done()).contains("applied R deletions, and granted its new functions to " + executor);
         }
     }

@@ -74,6 +74,7 @@ final class DeadLetterActionRecords {
                 .put(HeaderName.CE_TYPE, letter.name())
                 .put(HeaderName.CE_SOURCE, letter.source())
                 .put(HeaderName.KIND, RecordKind.DONE.text())
+                .put(HeaderName.SCRUB, "true")
                 .put(HeaderName.SEQ, letter.headers().text(HeaderName.SEQ).orElse("0:0"))
                 .put(PayloadForm.OMITTED);
         if (letter.channel().equals(Topics.COMMANDS)) {

@@ -11,7 +11,6 @@ import io.tailrace.contract.config.ContractsConfig;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.event.StoredEvent;
-import io.tailrace.contract.event.StoredEvent.Flaw;
 import io.tailrace.contract.format.Contracts;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
@@ -31,6 +30,9 @@ import io.tailrace.postgres.format.HeadersColumn;
 import io.tailrace.postgres.outbox.OutboxReader;
 import io.tailrace.postgres.outbox.OutboxReader.Identity;
 import io.tailrace.postgres.outbox.OutboxReader.Matches;
+import io.tailrace.postgres.outbox.OutboxRow;
+import io.tailrace.postgres.outbox.ScrubMark;
+import io.tailrace.schema.SecretTable;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.HashMap;
@@ -62,9 +64,15 @@ final class PayloadRestorer implements AutoCloseable {
     /** @param isRaw whether the payload is in the raw topic, where the offset distinguishes rows that share an id */
     private record PayloadLookup(int rows, int payloadBytes, boolean isRaw) {}
 
+    /**
+     * The payload and the valid custom headers of an outbox row. The dead letter has the other headers.
+     *
+     * @param mayBeScrubbed also true for an old row with a null secret, which may lack its mark
+     */
+    private record Row(StoredEvent event, boolean isMarked, boolean mayBeScrubbed) {}
+
     private final TailraceConfig config;
     private final Contracts contracts;
-    private final Secrets secrets;
 
     /** By {@code ce_source}. */
     private final Map<String, SourceConfig> sources = new LinkedHashMap<>();
@@ -81,7 +89,6 @@ final class PayloadRestorer implements AutoCloseable {
     PayloadRestorer(TailraceConfig config) {
         this.config = config;
         this.contracts = ContractsConfig.of(config).contracts();
-        this.secrets = config.redact().secrets();
         this.raw = new RawEventFetcher(config);
         config.eachSource().forEach(sourceConfig -> sources.put(sourceConfig.ceSource(), sourceConfig.source()));
     }
@@ -161,23 +168,23 @@ final class PayloadRestorer implements AutoCloseable {
     }
 
     /**
-     * Returns the flaw that keeps the outbox's row from a subscription's handler. The handler would get the dead letter's
-     * version and content type, so those count, and not the row's.
+     * Says why the outbox's row must not be replayed. A subscription's handler would get the dead letter's version and
+     * content type, so those count, and not the row's.
      *
-     * <p>The replay of an event has no such check. The router applies the contract, and the row is scrubbed only after its
-     * dead letter is gone, so a null secret is the application's own.
+     * <p>In the replay of an event, the router applies the contract. Only the mark counts there, because a row is not
+     * scrubbed before its first delivery.
      */
-    private Optional<Flaw> flawOf(DeadLetter letter, StoredEvent row) {
+    private Optional<String> flawOf(DeadLetter letter, Row row) {
+        if (letter.isFromSubscription() ? row.mayBeScrubbed() : row.isMarked()) {
+            return Optional.of("the outbox row may have lost its secrets: insert the event again with a new id");
+        }
         return letter.isFromSubscription()
-                ? new StoredEvent(withSecretHeaders(letter, row).build(), row.payload()).flaw(secrets, contracts)
+                        && new StoredEvent(
+                                        withSecretHeaders(letter, row.event()).build(),
+                                        row.event().payload())
+                                .violates(contracts)
+                ? Optional.of("the outbox row violates its contract: correct the row or the contract")
                 : Optional.empty();
-    }
-
-    private static String describe(Flaw flaw) {
-        return switch (flaw) {
-            case MAY_BE_SCRUBBED -> "the outbox row may have lost its secrets: insert the event again with a new id";
-            case VIOLATES_CONTRACT -> "the outbox row violates its contract: correct the row or the contract";
-        };
     }
 
     /** Returns the size of the payload that a replay would write. */
@@ -197,7 +204,7 @@ final class PayloadRestorer implements AutoCloseable {
         }
         return readOutbox(letter)
                 .flatMap(row -> flawOf(letter, row))
-                .map(flaw -> new LetterResult(letter, Outcome.PAYLOAD_OMITTED, describe(flaw)))
+                .map(flaw -> new LetterResult(letter, Outcome.PAYLOAD_OMITTED, flaw))
                 .orElse(replayable);
     }
 
@@ -209,9 +216,12 @@ final class PayloadRestorer implements AutoCloseable {
         if (!needsRestore(letter)) {
             return Optional.of(letter);
         }
-        return readOutbox(letter)
-                .filter(row -> flawOf(letter, row).isEmpty())
+        Optional<Row> row =
+                readOutbox(letter).filter(found -> flawOf(letter, found).isEmpty());
+        return row.filter(found -> !found.mayBeScrubbed())
+                .map(Row::event)
                 .or(() -> readRawTopic(letter))
+                .or(() -> row.map(Row::event))
                 .flatMap(event -> restore(letter, event));
     }
 
@@ -255,15 +265,26 @@ final class PayloadRestorer implements AutoCloseable {
         }
     }
 
-    /** Returns only the payload and the row's valid custom headers, because the dead letter has its own headers. */
-    private Optional<StoredEvent> readOutbox(DeadLetter letter) {
+    private Optional<Row> readOutbox(DeadLetter letter) {
         return identityOf(letter)
                 .filter(any -> !lookupOf(letter).isRaw())
-                .flatMap(identity ->
-                        queryOutbox(letter.source(), (outbox, connection) -> outbox.find(connection, identity)))
-                .flatMap(row -> Optional.of(HeadersColumn.parse(row.headersJson()))
-                        .filter(HeadersColumn::isReadable)
-                        .map(custom -> new StoredEvent(custom.toHeaders(), row.payload())));
+                .flatMap(identity -> queryOutbox(letter.source(), (outbox, connection) -> {
+                    OutboxRow row = outbox.find(connection, identity).orElse(null);
+                    HeadersColumn custom = HeadersColumn.parse(row == null ? null : row.headersJson());
+                    return row == null || !custom.isReadable()
+                            ? Optional.<Row>empty()
+                            : Optional.of(new Row(
+                                    new StoredEvent(custom.toHeaders(), row.payload()),
+                                    ScrubMark.isIn(row.headersJson()),
+                                    outbox.mayBeScrubbed(connection, row, erasedSecrets(connection, letter))));
+                }));
+    }
+
+    private Secrets erasedSecrets(Connection connection, DeadLetter letter) throws SQLException {
+        return new SecretTable(
+                        Objects.requireNonNull(sources.get(letter.source())).tables())
+                .readWith(connection, config.redact())
+                .erased();
     }
 
     private static Optional<Identity> identityOf(DeadLetter letter) {

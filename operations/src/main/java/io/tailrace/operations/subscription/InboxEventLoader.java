@@ -8,6 +8,7 @@ import io.tailrace.contract.event.StoredEvent;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.redact.Secrets;
 import io.tailrace.postgres.outbox.OutboxReader;
+import io.tailrace.schema.SecretTable;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -20,12 +21,10 @@ import java.util.Optional;
 public final class InboxEventLoader implements AutoCloseable {
 
     private final TailraceConfig config;
-    private final Secrets secrets;
     private final RawEventFetcher raw;
 
     public InboxEventLoader(TailraceConfig config) {
         this.config = config;
-        this.secrets = config.redact().secrets();
         this.raw = new RawEventFetcher(config);
     }
 
@@ -33,10 +32,13 @@ public final class InboxEventLoader implements AutoCloseable {
     public List<Optional<StoredEvent>> load(Connection connection, List<InboxRow> rows) throws SQLException {
         Map<Location, StoredEvent> captured =
                 raw.fetch(rows.stream().map(InboxEventLoader::locationOf).toList());
+        Secrets secrets = new SecretTable(config.source().tables())
+                .readWith(connection, config.redact())
+                .hidden();
         List<Optional<StoredEvent>> events = new ArrayList<>();
         for (InboxRow row : rows) {
             StoredEvent event = captured.get(locationOf(row));
-            events.add(event != null ? Optional.of(event) : fromOutbox(connection, row));
+            events.add(event != null ? Optional.of(event) : fromOutbox(connection, row, secrets));
         }
         return events;
     }
@@ -50,7 +52,7 @@ public final class InboxEventLoader implements AutoCloseable {
         return new Location(row.rawPartition(), row.rawOffset(), row.id().toString());
     }
 
-    private Optional<StoredEvent> fromOutbox(Connection connection, InboxRow row) throws SQLException {
+    private Optional<StoredEvent> fromOutbox(Connection connection, InboxRow row, Secrets secrets) throws SQLException {
         String name = Objects.toString(row.name(), "");
         // Stricter than a replay: an inbox row has no tenant, so it cannot prove that a row's secrets are its own.
         if (!secrets.ofEvent(name).isEmpty()) {
@@ -58,8 +60,7 @@ public final class InboxEventLoader implements AutoCloseable {
         }
         return new OutboxReader(config.source().tables())
                 .find(connection, row.id(), name, row.orderingKey())
-                .flatMap(stored ->
-                        stored.forHandler(secrets, ContractsConfig.of(config).contracts()))
+                .flatMap(stored -> stored.forHandler(ContractsConfig.of(config).contracts()))
                 .map(event -> new StoredEvent(
                         event.headers().with(HeaderName.CE_SOURCE, config.ceSource()), event.payload()));
     }

@@ -1,7 +1,10 @@
 package io.tailrace.operations.subscription;
 
 import io.tailrace.contract.Deadline;
+import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.name.RowName;
+import io.tailrace.contract.redact.SecretPaths;
 import io.tailrace.operations.NamedSql;
 import io.tailrace.operations.OperationFailedException;
 import io.tailrace.operations.TimeWindow;
@@ -10,14 +13,17 @@ import java.sql.Array;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.UUID;
 
 /**
  * Reads and reopens the inbox rows of events that a subscription is to handle again. Each call commits, and all
- * but {@link #countExpired} use the primary key.
+ * but the counts use the primary key.
  */
 final class RerunRows {
 
@@ -77,6 +83,14 @@ final class RerunRows {
             SELECT count(*) FROM ${inbox} d JOIN unnest(?::bigint[]) WITH ORDINALITY AS p (first_offset, n) ON d.raw_partition = p.n - 1
             WHERE d.subscription = ? AND d.source = ? AND d.status = 'COMPLETED' AND d.raw_offset < p.first_offset
                 AND date_part('epoch', d.created_at) BETWEEN ? AND ?""";
+
+    /** Both times lie in the window, so the commit between them does too. Leaves out what {@link #EXPIRED} counts. */
+    private static final String SCRUBBED = """
+            SELECT o.event_name, o.event_version, count(DISTINCT o.id) FROM ${inbox} d JOIN ${outbox} o ON o.id = d.event_id
+            WHERE d.subscription = ? AND d.source = ? AND d.status = 'COMPLETED'
+                AND (d.raw_offset < (?::bigint[])[d.raw_partition + 1]) IS NOT TRUE
+                AND date_part('epoch', o.occurred_at) > ? AND date_part('epoch', d.created_at) < ?
+                AND strpos(o.headers::text, ?) > 0 %s GROUP BY 1, 2""";
 
     record State(SubscriptionRerun.Outcome outcome, int revision) {}
 
@@ -156,6 +170,38 @@ final class RerunRows {
         long until = window.until().getEpochSecond() + 1;
         return Sql.one(
                 connection, names.fill(EXPIRED), row -> row.getLong(1), firsts, subscription, source, since, until);
+    }
+
+    /**
+     * Counts the completed events of the window whose outbox row was scrubbed.
+     *
+     * @param among empty for all events
+     */
+    long countScrubbed(
+            SubscriptionConfig of, List<Long> firstOffsets, TimeWindow window, Optional<List<InboxRow>> among)
+            throws SQLException {
+        List<Object> parameters = new ArrayList<>(List.of(
+                subscription,
+                source,
+                connection.createArrayOf("bigint", firstOffsets.toArray()),
+                window.since().getEpochSecond() + 1,
+                window.until().getEpochSecond(),
+                '"' + SecretPaths.SCRUBBED_HEADER + '"'));
+        if (among.isPresent()) {
+            parameters.add(Sql.array(connection, "uuid", among.get(), InboxRow::id));
+        }
+        Sql.RowMapper<Long> countIfTaken = row -> {
+            OptionalInt version = row.getObject(2) == null ? OptionalInt.empty() : OptionalInt.of(row.getInt(2));
+            boolean isTaken = RowName.event(row.getString(1))
+                    .name()
+                    .filter(name -> of.takes(name, name.version(version).orElse(1)))
+                    .isPresent();
+            return isTaken ? row.getLong(3) : 0;
+        };
+        String sql = names.fill(SCRUBBED.formatted(among.isPresent() ? "AND d.event_id = ANY (?)" : ""));
+        return Sql.list(connection, sql, countIfTaken, parameters.toArray()).stream()
+                .mapToLong(Long::longValue)
+                .sum();
     }
 
     private Map<UUID, State> query(String sql, List<InboxRow> events) throws SQLException {

@@ -1,9 +1,11 @@
 package io.tailrace.operations.subscription;
 
+import io.tailrace.broker.topic.OperationsTopic;
 import io.tailrace.contract.config.ContractsConfig;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.format.Contracts;
+import io.tailrace.contract.name.OperationsKey;
 import io.tailrace.operations.OperationFailedException;
 import io.tailrace.operations.OperatorDatabase;
 import io.tailrace.operations.TimeWindow;
@@ -16,6 +18,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.regex.Pattern;
 
 /**
  * Makes a subscription handle completed events of one source again. It reads the raw topic three times:
@@ -50,6 +54,8 @@ public final class SubscriptionRerun {
         NOT_RETAINED
     }
 
+    private static final Pattern WITHHELD = Pattern.compile("\"withheldEvents\":[1-9]");
+
     private final TailraceConfig config;
     private final SubscriptionConfig subscription;
 
@@ -82,8 +88,17 @@ public final class SubscriptionRerun {
             RerunRows rows = new RerunRows(connection, config, subscription.name(), round);
             Map<Outcome, Long> counts = new EnumMap<>(Outcome.class);
             try (RawEventScan scan = new RawEventScan(config, subscription)) {
-                long notRetained = rows.countExpired(scan.startOffsets(), window)
+                List<Long> firsts = scan.startOffsets();
+                AtomicLong unseen = new AtomicLong(
+                        hasRecoveryWithheldEvents()
+                                ? rows.countScrubbed(subscription, firsts, window, Optional.empty())
+                                : 0);
+                long notRetained = rows.countExpired(firsts, window)
                         + scan.read(window, found -> {
+                            if (unseen.get() > 0) {
+                                unseen.addAndGet(
+                                        -rows.countScrubbed(subscription, firsts, window, Optional.of(rowsOf(found))));
+                            }
                             List<Event> events = withoutNewViolations(found, rows);
                             Map<UUID, RerunRows.State> states =
                                     dryRun ? rows.read(rowsOf(events)) : rows.reopen(rowsOf(events));
@@ -97,11 +112,18 @@ public final class SubscriptionRerun {
                     });
                     send(scan, window, rows);
                 }
-                counts.put(Outcome.NOT_RETAINED, notRetained);
+                counts.put(Outcome.NOT_RETAINED, notRetained + Math.max(0, unseen.get()));
             }
             counts.values().removeIf(count -> count == 0);
             return counts;
         });
+    }
+
+    /** The raw topic then lacks scrubbed events, although their offsets do not show that. Counting them reads the outbox. */
+    private boolean hasRecoveryWithheldEvents() {
+        return new OperationsTopic(config)
+                .read(OperationsKey.RECOVERY.prefix(config.slot())).values().stream()
+                        .anyMatch(WITHHELD.asPredicate());
     }
 
     /**

@@ -9,6 +9,7 @@ import io.tailrace.contract.config.RetentionConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.contract.redact.DeclaredSecret;
 import io.tailrace.operations.ExpiryRecord;
 import io.tailrace.operations.deadletter.DeadLetterFilter;
 import io.tailrace.operations.progress.EngineProgress;
@@ -17,6 +18,7 @@ import io.tailrace.operations.replay.DeadLetterAdmin;
 import io.tailrace.operations.replay.Replay;
 import io.tailrace.postgres.Sql;
 import io.tailrace.postgres.SubscriberCheck;
+import io.tailrace.schema.SecretTable;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -129,9 +131,7 @@ final class RetentionJob {
             step("insert times", () -> RowPurger.deleteInsertTimes(connection, tables, scanner));
             step("runs", () -> RowPurger.deleteRuns(connection, tables, scanner));
         }
-        if (config.redact().scrubs() && !config.redact().events().isEmpty()) {
-            step("secrets", this::warnOfKeptSecrets);
-        }
+        step("secrets", () -> warnOfKeptSecrets(connection));
         if (scanner.isTurnOver()) {
             return false;
         }
@@ -163,11 +163,16 @@ final class RetentionJob {
     }
 
     /** Only an operator knows whether such a subscription was removed, or will return and need the secrets. */
-    private void warnOfKeptSecrets() {
+    private void warnOfKeptSecrets(Connection connection) throws SQLException {
+        if (new SecretTable(tables)
+                .readWith(connection, config.redact()).all().stream()
+                        .noneMatch(secret -> secret.erases() && secret.kind().equals(DeclaredSecret.EVENT))) {
+            return;
+        }
         for (String name : new RecordedSubscriptions(config).read().keySet()) {
             if (!config.subscriptionNames().contains(name)) {
                 LOG.warn(
-                        "No executor of subscription {} was found, but secrets of its events still stay in the outbox."
+                        "No executor of subscription {} was found, but the events that it has not finished keep their secrets."
                                 + " If it was removed, run 'tailrace subscriptions forget {}': source={}",
                         name,
                         name,

@@ -9,6 +9,8 @@ import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.redact.SecretPaths;
+import io.tailrace.contract.redact.Secrets;
+import io.tailrace.operations.StoredSecrets;
 import io.tailrace.operations.verify.Fact.Content;
 import io.tailrace.postgres.outbox.OutboxReader;
 import java.sql.ResultSet;
@@ -56,6 +58,9 @@ final class SharedIds implements AutoCloseable {
     private final Tables tables;
     private final Progress progress;
     private final RecordFetcher rawTopic;
+
+    /** Read when an id is first in doubt. */
+    private @Nullable Secrets secrets;
 
     SharedIds(TailraceConfig config, VerifyRound round, Tables tables, Progress progress) {
         this.config = config;
@@ -166,16 +171,16 @@ final class SharedIds implements AutoCloseable {
     }
 
     private boolean mayBeScrubbed(StoredEvent row) {
-        return secrets(nameOf(row)).countNullSecrets(row.payload(), contentTypeOf(row), row.headers()) > 0;
+        return secrets(nameOf(row)).hasNullSecret(row.payload(), contentTypeOf(row), row.headers());
     }
 
-    /** A recovery, or a copy of the row, publishes the same event again without the secrets that were erased since. */
+    /** Under an earlier release, a recovery published a scrubbed row again without its secrets. */
     private Set<Content> contentsOf(StoredEvent event) {
         int version = round.version(nameOf(event), event.headers().intValue(HeaderName.CE_EVENTVERSION));
         Bytes payload = event.payload();
         Bytes scrubbed = payload == null
                 ? null
-                : secrets(nameOf(event)).scrub(payload, contentTypeOf(event)).orElse(null);
+                : secrets(nameOf(event)).redact(payload, contentTypeOf(event)).orElse(null);
         Set<Content> contents = new HashSet<>();
         contents.add(Content.of(event.headers(), version, payload == null ? null : payload.array()));
         contents.add(Content.of(event.headers(), version, scrubbed == null ? null : scrubbed.array()));
@@ -183,7 +188,10 @@ final class SharedIds implements AutoCloseable {
     }
 
     private SecretPaths secrets(String name) {
-        return config.redact().secrets().ofEvent(name);
+        if (secrets == null) {
+            secrets = StoredSecrets.toHide(config);
+        }
+        return secrets.ofEvent(name);
     }
 
     private static String nameOf(StoredEvent event) {

@@ -43,6 +43,8 @@ import org.junit.jupiter.api.io.TempDir;
 @SuppressWarnings("NullAway.Init") // set in @BeforeEach
 class PayloadRestorerTest {
 
+    private static final String SCRUBBED = "'{\"tailrace-scrubbed\":\"true\"}'";
+
     private static final OperatorRequest DRY = new OperatorRequest("dry", "somebody", true);
     private static final OperatorRequest REQUEST = new OperatorRequest("real", "somebody", false);
     private static final int LARGE = 3_000_000;
@@ -200,16 +202,19 @@ class PayloadRestorerTest {
                         tuple(id(3), "none", "t-0817", "null"));
     }
 
-    /** A row is not scrubbed while it has a dead letter. */
+    /** An event that is sent again from the raw topic can die after its row was scrubbed. */
     @Test
-    void eventWithANullSecretIsReplayedFromTheOutbox() throws Exception {
+    void eventWithANullSecretIsReplayedFromTheOutboxUnlessItWasScrubbed() throws Exception {
         insertEvent(1, "payload", "'{\"card\": null}'");
+        insertEvent(2, "payload, headers", "'{\"card\": null}', " + SCRUBBED);
         dlq.addRedacted(id(1), "omitted", 0, 0);
+        dlq.addRedacted(id(2), "omitted", 0, 1);
         RedactConfig secrets = new RedactConfig(Map.of("*", List.of("card")), Map.of(), RedactConfig.Scrub.ON_DONE);
 
         ActionReport report = deadLetters(config.with(secrets)).replay(Topics.EVENTS, DeadLetterFilter.ALL, REQUEST);
 
         assertThat(text(report, 1)).isEqualTo("replayed");
+        assertThat(text(report, 2)).startsWith("payload-omitted");
     }
 
     @Test
@@ -239,7 +244,7 @@ class PayloadRestorerTest {
         DeadLetterFixture billing = new DeadLetterFixture(subscribed);
         List<String> payloads = List.of(
                 "{\"n\": 1, \"card\": \"4711\"}",
-                "{\"n\": 2, \"note\": null}",
+                "{\"n\": 2, \"card\": null}",
                 "{\"n\": \"three\"}",
                 "{\"n\": 4, \"card\": null}",
                 "{\"n\": 5}");
@@ -251,6 +256,7 @@ class PayloadRestorerTest {
             billing.write(List.of(new ProducerRecord<>(
                     letter.topic(), null, letter.key(), letter.value(), KafkaHeaders.toKafka(headers))));
         }
+        stack.execute("UPDATE tailrace.outbox SET headers = %s WHERE id = '%s'".formatted(SCRUBBED, id(4)));
 
         ActionReport report = deadLetters(subscribed).replay("billing", DeadLetterFilter.ALL, REQUEST);
 

@@ -15,6 +15,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.Function;
@@ -40,7 +41,7 @@ import org.slf4j.LoggerFactory;
  * retention.
  *
  * <p>Records are deleted only below the committed offsets of all groups that read the topic. If a group has no offset
- * for a partition, that partition is not trimmed.
+ * for a partition, that partition is not trimmed. A scrub group holds back only its {@link UnreadScrubRequests}.
  */
 public final class TopicTrimmer implements AutoCloseable {
 
@@ -72,19 +73,16 @@ public final class TopicTrimmer implements AutoCloseable {
      *
      * @param known groups that must have committed offsets
      * @param prefixes name prefixes of further groups, for sources that other processes serve
+     * @param scrubRequests present if the topic can have such requests
      */
-    public record ReaderGroups(Set<String> known, Set<String> prefixes) {
+    public record ReaderGroups(Set<String> known, Set<String> prefixes, Optional<UnreadScrubRequests> scrubRequests) {
         public ReaderGroups {
             known = Set.copyOf(known);
             prefixes = Set.copyOf(prefixes);
         }
 
-        public ReaderGroups merge(ReaderGroups others) {
-            return new ReaderGroups(union(known, others.known), union(prefixes, others.prefixes));
-        }
-
-        private static Set<String> union(Set<String> one, Set<String> other) {
-            return Stream.concat(one.stream(), other.stream()).collect(Collectors.toSet());
+        public ReaderGroups(Set<String> known, Set<String> prefixes) {
+            this(known, prefixes, Optional.empty());
         }
 
         boolean mayInclude(String group) {
@@ -135,17 +133,14 @@ public final class TopicTrimmer implements AutoCloseable {
         Namespace namespace = config.namespace();
         ReaderGroups router = new ReaderGroups(Set.of(namespace.routerApplicationId()), Set.of());
         Map<String, ReaderGroups> readers = new HashMap<>();
-        readers.put(topics.retry(Topics.EVENTS), router);
         Stream.concat(Stream.of(Topics.COMMANDS), subscriptions.stream()).forEach(channel -> {
             readers.put(topics.retry(channel), router);
             readers.put(
                     topics.redelivery(channel),
                     readersPerSource(config, source -> namespace.executorGroup(channel, source)));
         });
-        if (config.redact().scrubs()) {
-            ReaderGroups scrubbers = readersPerSource(config, namespace::scrubGroup);
-            topics.doneNotes().forEach(topic -> readers.merge(topic, scrubbers, ReaderGroups::merge));
-        }
+        Optional<UnreadScrubRequests> requests = Optional.of(new UnreadScrubRequests(config));
+        topics.doneNotes().forEach(topic -> readers.put(topic, new ReaderGroups(router.known(), Set.of(), requests)));
         return Map.copyOf(readers);
     }
 
@@ -204,7 +199,13 @@ public final class TopicTrimmer implements AutoCloseable {
                     .map(each -> each == null ? OptionalLong.empty() : OptionalLong.of(each))
                     .toList();
             long trimOffset = trimOffset(committed, recent.getOrDefault(partition, NO_OFFSET));
-            if (trimOffset > logStart.getOrDefault(partition, 0L)) {
+            long start = logStart.getOrDefault(partition, 0L);
+            if (trimOffset > start && readers.scrubRequests().isPresent()) {
+                trimOffset = readers.scrubRequests()
+                        .get()
+                        .first(partition, start, trimOffset, clock.millis(), this::committed);
+            }
+            if (trimOffset > start) {
                 toDelete.put(partition, RecordsToDelete.beforeOffset(trimOffset));
             }
         }

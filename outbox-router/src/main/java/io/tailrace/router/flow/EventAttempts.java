@@ -153,10 +153,7 @@ final class EventAttempts extends LaneFlow {
         if (publish.audited()) {
             records.add(task.policies.redactor().auditCopy(event, publish.records()));
         }
-        // A subscription may need the secrets, also if the event's pattern has ended.
-        if (publish.addressed() == null) {
-            task.policies.redactor().eventScrubRequest(event).ifPresent(records::add);
-        }
+        task.policies.redactor().eventScrubRequest(event, publish.addressed()).ifPresent(records::add);
         long committed = CommitTime.of(event.record().headers()).orElse(now);
         Plan plan = Plan.send(records, () -> {
             if (event.orderingKey() != null) {

@@ -37,6 +37,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RecordRedactor {
 
+    private static final String SUBSCRIBED_NAME = "tailrace.subscribed";
+
     private final Secrets secrets;
     private final Topics topics;
     private final String auditFeed;
@@ -47,7 +49,7 @@ public final class RecordRedactor {
     /**
      * @param maxBytes the record size limit of the audit feed
      * @param scrubs whether scrubbing is enabled
-     * @param subscriptions their handlers may still need the row of a delivered event
+     * @param subscriptions the configured ones, which the routers may not address yet
      */
     public RecordRedactor(
             Secrets secrets, Topics topics, int maxBytes, boolean scrubs, List<SubscriptionConfig> subscriptions) {
@@ -129,17 +131,24 @@ public final class RecordRedactor {
     }
 
     /**
-     * Builds the request to scrub a delivered event. Empty if scrubbing is off, the event has no secrets, or a
-     * subscription handles it. In the last case the secrets remain until the row is purged or its dead letter expires.
+     * Builds the request to scrub a delivered event. Empty if scrubbing is off or the event has no secrets.
+     *
+     * @param addressed the event's record in the subscriptions' stream, if it has one
      */
-    public Optional<OutgoingRecord> eventScrubRequest(DecodedRecord event) {
-        return scrubs
-                        && mustErase(event, false)
-                        && !isSubscribed(event)
-                        && !event.name().equals(VerbatimHeaders.EVENT_NAME)
-                ? Optional.of(scrubRequest(
-                        event, Topics.EVENTS, doneHeaders(event).put(HeaderName.CE_EVENTVERSION, versionOf(event))))
-                : Optional.empty();
+    public Optional<OutgoingRecord> eventScrubRequest(DecodedRecord event, @Nullable OutgoingRecord addressed) {
+        if (!scrubs || !mustErase(event, false) || event.name().equals(VerbatimHeaders.EVENT_NAME)) {
+            return Optional.empty();
+        }
+        Headers.Builder headers = doneHeaders(event).put(HeaderName.CE_EVENTVERSION, versionOf(event));
+        if (addressed != null) {
+            headers.putIfPresent(HeaderName.ADDRESSES, addressed.headers().textOrNull(HeaderName.ADDRESSES));
+        }
+        if (addressed != null || isSubscribed(event)) {
+            // An executor of the last release would not wait for the subscriptions, so it must find no row by the name.
+            headers.put(CE_TYPE, SUBSCRIBED_NAME).put(HeaderName.SUBSCRIBED_TYPE, event.name());
+        }
+        Received.of(event.record().headers()).ifPresent(mark -> headers.add(Received.HEADER, Bytes.utf8(mark.text())));
+        return Optional.of(scrubRequest(event, Topics.EVENTS, headers));
     }
 
     /** Builds the request to scrub a cancelled command. Empty if scrubbing is off or the command has no secrets. */
@@ -181,6 +190,7 @@ public final class RecordRedactor {
                 .put(CE_TYPE, row.name())
                 .put(CE_SOURCE, row.source())
                 .put(KIND, RecordKind.DONE.text())
+                .put(HeaderName.SCRUB, "true")
                 .put(SEQ, row.seq().text())
                 .put(PayloadForm.OMITTED);
     }
@@ -198,14 +208,6 @@ public final class RecordRedactor {
         Headers.Builder headers = paths.redact(record.headers()).toBuilder();
         if (record.value() != null) {
             headers.put(PayloadForm.OMITTED);
-        }
-        // A replay that lacks its secrets keeps the count of its dead letter.
-        if (Topics.isSubscriptionName(channel)
-                && !record.headers().has(PayloadForm.OMITTED)
-                && record.headers().entries().stream().allMatch(entry -> entry.value() != null)) {
-            int nulls =
-                    paths.countNullSecrets(record.value(), record.headers().textOrNull(CONTENT_TYPE), record.headers());
-            headers.putIfPresent(HeaderName.NULL_SECRETS, nulls == 0 ? null : Integer.toString(nulls));
         }
         return new RawRecord(record.topic(), record.partition(), record.offset(), record.key(), null, headers.build());
     }

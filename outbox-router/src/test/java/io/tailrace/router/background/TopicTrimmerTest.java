@@ -3,12 +3,14 @@ package io.tailrace.router.background;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.broker.client.KafkaClients;
+import io.tailrace.broker.client.KafkaHeaders;
 import io.tailrace.broker.offsets.GroupOffsetInitializer;
 import io.tailrace.broker.topic.OperationsTopic;
 import io.tailrace.contract.config.KafkaConfig;
-import io.tailrace.contract.config.RedactConfig;
 import io.tailrace.contract.config.RoutesConfig;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.header.HeaderName;
+import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.retry.RetryPolicy;
 import io.tailrace.router.background.TopicTrimmer.ReaderGroups;
 import io.tailrace.router.topology.RouterTestConfigs;
@@ -98,28 +100,51 @@ class TopicTrimmerTest {
         }
     }
 
-    /** Includes the scrub groups of sources that other processes serve. */
+    /** The router's own settings have no secrets, and the request is of a source that other processes serve. */
     @Test
-    void scrubGroupsCountAsReadersWhenSecretsAreConfigured() {
+    void keepsScrubRequestsUntilTheirGroupHasReadThem(Stack stack) throws Exception {
+        String namespace = stack.namespace();
         TailraceConfig config = RouterTestConfigs.of(
-                "shop",
-                "nowhere:9092",
+                namespace,
+                stack.bootstrapServers(),
                 1,
                 new RoutesConfig(RoutesConfig.Default.CONTEXT, List.of()),
                 new RetryPolicy(Duration.ofSeconds(1), Duration.ofSeconds(1), 1),
                 Path.of("nowhere"));
-        RedactConfig secrets =
-                new RedactConfig(Map.of("sales.*", List.of("card")), Map.of(), RedactConfig.Scrub.ON_DONE);
-        assertThat(config.topicNames().doneNotes()).isNotEmpty().allSatisfy(topic -> {
-            ReaderGroups withSecrets = Objects.requireNonNull(
-                    TopicTrimmer.topicsToTrim(config.with(secrets)).get(topic));
-            assertThat(withSecrets.known()).containsExactlyInAnyOrder("shop.router", "shop.scrub.shop");
-            assertThat(withSecrets.mayInclude("shop.scrub.books")).isTrue();
-            ReaderGroups without =
-                    Objects.requireNonNull(TopicTrimmer.topicsToTrim(config).get(topic));
-            assertThat(without.known()).containsExactly("shop.router");
-            assertThat(without.mayInclude("shop.scrub.shop")).isFalse();
-        });
+        String topic = stack.createTopic("commands.retry", 1);
+        TopicPartition partition = new TopicPartition(topic, 0);
+        try (Admin admin = stack.admin();
+                KafkaProducer<byte[], byte[]> producer =
+                        KafkaClients.producer(Map.of("bootstrap.servers", stack.bootstrapServers()))) {
+            for (int offset = 0; offset < 8; offset++) {
+                Headers done = Headers.builder()
+                        .put(HeaderName.KIND, "done")
+                        .put(HeaderName.CE_SOURCE, namespace + "/books")
+                        .putIfPresent(HeaderName.SCRUB, offset == 2 || offset == 5 ? "true" : null)
+                        .build();
+                producer.send(new ProducerRecord<>(topic, 0, new byte[1], new byte[1], KafkaHeaders.toKafka(done)))
+                        .get();
+            }
+            commit(admin, namespace + ".router", partition, 8);
+            Map<String, ReaderGroups> topics = Map.of(
+                    topic,
+                    Objects.requireNonNull(TopicTrimmer.topicsToTrim(config).get(topic)));
+
+            trimAfterDays(admin, topics, 2);
+            assertThat(logStartOffset(admin, partition)).as("no scrub group").isEqualTo(2);
+
+            commit(admin, namespace + ".scrub.books", partition, 3);
+            trimAfterDays(admin, topics, 2);
+            assertThat(logStartOffset(admin, partition)).isEqualTo(5);
+
+            trimAfterDays(admin, topics, 31);
+            assertThat(logStartOffset(admin, partition)).as("nothing erases").isEqualTo(8);
+        }
+    }
+
+    private static void trimAfterDays(Admin admin, Map<String, ReaderGroups> topics, int days) {
+        Clock later = Clock.offset(Clock.systemUTC(), Duration.ofDays(days));
+        new TopicTrimmer(admin, topics, any -> Set.of(), Duration.ofDays(1), later).trim();
     }
 
     private static void write(Stack stack, String topic, int records) {

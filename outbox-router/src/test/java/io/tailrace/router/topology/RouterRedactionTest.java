@@ -77,20 +77,23 @@ class RouterRedactionTest {
         }
     }
 
-    /** The subscription's handler may still need the row. */
+    /** An executor of the last release would scrub the row at once. */
     @Test
-    void doesNotRequestScrubForSubscribedEvent() {
+    void requestForSubscribedEventHidesItsNameFromOlderExecutors() {
         try (RouterTestDriver driver = new RouterTestDriver(ROUTES, CARDS)) {
             event(driver, "a", "sales.subscribed", PAYLOAD_OF_A);
             event(driver, "b", "sales.order-placed", PAYLOAD_OF_A);
 
             assertThat(driver.readIds(DESTINATION_TOPIC)).containsExactly("a", "b");
-            assertThat(driver.readIds(RETRY)).containsExactly("b");
+            assertThat(driver.read(RETRY))
+                    .map(request -> request.text(HeaderName.CE_TYPE) + " "
+                            + request.headers().text(HeaderName.SUBSCRIBED_TYPE).orElse("-"))
+                    .containsExactly("tailrace.subscribed sales.subscribed", "sales.order-placed -");
         }
     }
 
     @Test
-    void doesNotRequestScrubForEventOfAPatternThatHasEndedSince() {
+    void requestNamesTheSubscriptionsThatGotTheEvent() {
         try (RouterTestDriver driver = new RouterTestDriver(ROUTES, CARDS)) {
             Map<String, Enrollment.Span> spans =
                     Map.of("sales.refunded", Enrollment.Span.ADDED.endedAt(Instant.parse("2100-01-01T00:00:00Z")));
@@ -103,7 +106,9 @@ class RouterRedactionTest {
             event(driver, "b", "sales.order-placed", PAYLOAD_OF_A);
 
             assertThat(driver.readIds("shop.subscription-stream")).containsExactly("a");
-            assertThat(driver.readIds(RETRY)).containsExactly("b");
+            assertThat(driver.read(RETRY))
+                    .map(request -> request.headers().text(HeaderName.ADDRESSES).orElse("-"))
+                    .containsExactly("refunds", "-");
         }
     }
 

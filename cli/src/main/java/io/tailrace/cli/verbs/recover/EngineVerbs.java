@@ -242,7 +242,8 @@ public final class EngineVerbs extends Verb.Group {
                 .with("inTable", comparison.events().inTable())
                 .with("inTopic", comparison.rawEvents())
                 .with("lacking", comparison.events().missing())
-                .with("older", comparison.events().older());
+                .with("older", comparison.events().older())
+                .with("withheld", comparison.withheld().count());
     }
 
     private static OutputRow commandCounts(RecoveryReport.ComparisonSummary comparison) {

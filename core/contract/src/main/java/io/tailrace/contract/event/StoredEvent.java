@@ -7,7 +7,6 @@ import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.header.Received;
 import io.tailrace.contract.name.RowName;
 import io.tailrace.contract.record.Bytes;
-import io.tailrace.contract.redact.Secrets;
 import java.util.Optional;
 import java.util.OptionalInt;
 import org.jspecify.annotations.Nullable;
@@ -15,31 +14,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * The headers and payload of an event, as read from the outbox table or the raw topic. Both may contain secrets.
  *
- * <p>A raw record never changes, so it is the event that the router has checked. An outbox row may have been scrubbed or
- * updated since. Whoever takes a row to a handler without passing a router therefore asks for its {@link #flaw} first.
+ * <p>A raw record never changes, so it is the event that the router has checked. An outbox row may have been updated
+ * since, so whoever takes it to a handler without passing a router asks whether it {@link #violates} its contract.
  *
  * @param payload null if the event has none
  */
 public record StoredEvent(Headers headers, @Nullable Bytes payload) {
-
-    /** Why an event from the outbox must not reach a handler. */
-    public enum Flaw {
-        /**
-         * More secrets are null or empty than {@link HeaderName#NULL_SECRETS} says. The row does not show whether the
-         * application or scrubbing wrote those values.
-         */
-        MAY_BE_SCRUBBED,
-        VIOLATES_CONTRACT
-    }
-
-    /** Returns empty if a handler may get this event from the outbox. The headers must include the name. */
-    public Optional<Flaw> flaw(Secrets secrets, Contracts contracts) {
-        if (secrets.ofEvent(name()).countNullSecrets(payload, contentType(), headers)
-                > headers.intValue(HeaderName.NULL_SECRETS).orElse(0)) {
-            return Optional.of(Flaw.MAY_BE_SCRUBBED);
-        }
-        return violates(contracts) ? Optional.of(Flaw.VIOLATES_CONTRACT) : Optional.empty();
-    }
 
     /** Whether a router with these contracts would refuse the payload. A router checks no received event. */
     public boolean violates(Contracts contracts) {

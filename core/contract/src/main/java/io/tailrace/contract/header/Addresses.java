@@ -24,6 +24,10 @@ public final class Addresses {
         return String.join(",", addresses);
     }
 
+    public static List<String> parse(String header) {
+        return List.of(header.split(",", -1));
+    }
+
     public static boolean contains(@Nullable String header, String address) {
         return header != null && ("," + header + ",").contains("," + address + ",");
     }

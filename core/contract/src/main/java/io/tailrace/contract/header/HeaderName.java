@@ -98,8 +98,8 @@ public enum HeaderName {
     SECRETS("tailrace-secrets"),
     /** {@code true} if one of those secrets is to be erased from the row once it is finished. */
     SCRUB("tailrace-scrub"),
-    /** How many secrets of a subscription's dead event were null or empty. A row that has more of them was scrubbed. */
-    NULL_SECRETS("tailrace-null-secrets"),
+    /** The name of a subscribed event in the request to scrub it. An older executor does not find it there. */
+    SUBSCRIBED_TYPE("tailrace-subscribed-type"),
 
     /** This and the following headers optionally repeat a dead letter's error under the names Kafka Streams uses. */
     STREAMS_EXCEPTION("__streams.errors.exception"),

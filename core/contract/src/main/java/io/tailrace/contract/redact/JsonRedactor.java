@@ -31,16 +31,14 @@ final class JsonRedactor {
     private static final int MAX_DEPTH = 1_000;
 
     private final byte[] in;
-    private final boolean isExact;
     private final BitSet secretRanges = new BitSet();
     private final Set<String> values = new LinkedHashSet<>();
     private int position;
     private int depth;
-    private int nulls;
+    private boolean hasNull;
 
-    private JsonRedactor(byte[] in, boolean isExact) {
+    private JsonRedactor(byte[] in) {
         this.in = in;
-        this.isExact = isExact;
     }
 
     /** Thrown if the input is not valid JSON or is nested too deeply. */
@@ -69,23 +67,18 @@ final class JsonRedactor {
      *
      * @param ranges one bit for each byte of a secret value; two values are never adjacent
      * @param values the secret strings and numbers; incomplete if there are more than {@link SecretMask#MAX_VALUES}
-     * @param nulls how often null stands where a secret could have been
+     * @param hasNull whether null stands where a secret could have been
      */
-    record Matches(BitSet ranges, Set<String> values, int nulls) {}
+    record Matches(BitSet ranges, Set<String> values, boolean hasNull) {}
 
     static Matches find(byte[] json, List<SecretPath> paths) throws InvalidJsonException {
-        return find(json, paths, true);
-    }
-
-    /** @param isExact false to find the fields that only {@linkplain Field#resembles resemble} a path too */
-    static Matches find(byte[] json, List<SecretPath> paths, boolean isExact) throws InvalidJsonException {
         requireUtf8(json);
-        JsonRedactor redactor = new JsonRedactor(json, isExact);
+        JsonRedactor redactor = new JsonRedactor(json);
         redactor.skipWhitespace();
         redactor.scanValue(paths.stream().map(path -> new PathCursor(path, 0)).toList(), false);
         redactor.skipWhitespace();
         require(redactor.position == json.length);
-        return new Matches(redactor.secretRanges, redactor.values, redactor.nulls);
+        return new Matches(redactor.secretRanges, redactor.values, redactor.hasNull);
     }
 
     /** Returns a copy of the input with each range replaced. */
@@ -146,7 +139,7 @@ final class JsonRedactor {
             case 't' -> skipLiteral("true");
             case 'f' -> skipLiteral("false");
             case 'n' -> {
-                nulls += cursors.isEmpty() ? 0 : 1;
+                hasNull |= !cursors.isEmpty();
                 skipLiteral("null");
             }
             default -> {
@@ -179,9 +172,7 @@ final class JsonRedactor {
         skipWhitespace();
         require(skip(':'));
         skipWhitespace();
-        return follow(
-                cursors,
-                step -> step instanceof Field field && (isExact ? field.matches(name) : field.resembles(name)));
+        return follow(cursors, step -> step instanceof Field field && field.matches(name));
     }
 
     private static List<PathCursor> enterElement(List<PathCursor> cursors, int index) {

@@ -31,15 +31,15 @@ record SecretPath(
      *
      * @param name null for all fields
      */
-    record Field(@Nullable String name, boolean ignoreCase) implements PathStep {
-        boolean matches(String field) {
-            return name == null || name.equals(field) || (ignoreCase && name.equalsIgnoreCase(field));
-        }
+    record Field(@Nullable String name, boolean isHeader) implements PathStep {
 
-        /** Also accepts the name in another naming convention, such as {@code card_number} for {@code cardNumber}. */
-        boolean resembles(String field) {
+        /** A payload's field also matches in another naming convention, such as {@code card_number} for {@code cardNumber}. */
+        boolean matches(String field) {
             if (name == null) {
                 return true;
+            }
+            if (isHeader) {
+                return name.equalsIgnoreCase(field);
             }
             int own = 0;
             int other = 0;

@@ -45,9 +45,14 @@ public final class SecretPaths {
     private static final Pattern NON_UTF8_CHARSET =
             Pattern.compile(".*;\\s*charset\\s*=\\s*+\"?+(?!utf-?8\\b).*", Pattern.CASE_INSENSITIVE | Pattern.DOTALL);
 
-    /** The mark of a received event is never secret. A replay or recovery would publish a row that has lost it. */
-    private static final List<SecretPath> MARK =
-            List.of(SecretPath.forHeader(Received.HEADER), SecretPath.forHeader(Received.SECRETS));
+    /** The entry of an outbox row's {@code headers} column that says that its secrets were erased. */
+    public static final String SCRUBBED_HEADER = "tailrace-scrubbed";
+
+    /** The marks of received and scrubbed events are never secret. A replay or recovery would publish a row without them. */
+    private static final List<SecretPath> MARKS = List.of(
+            SecretPath.forHeader(Received.HEADER),
+            SecretPath.forHeader(Received.SECRETS),
+            SecretPath.forHeader(SCRUBBED_HEADER));
 
     private final List<SecretPath> all;
     private final List<SecretPath> payloadPaths;
@@ -139,7 +144,13 @@ public final class SecretPaths {
      * @param contentType must declare JSON for the payload to be parsed
      */
     public Optional<Bytes> redact(Bytes payload, @Nullable String contentType) {
-        return replace(payload, contentType, false);
+        if (payloadPaths.isEmpty()) {
+            return Optional.of(payload);
+        }
+        return find(payload, contentType)
+                .map(found -> found.ranges().isEmpty()
+                        ? payload
+                        : Bytes.of(JsonRedactor.replace(payload.array(), found.ranges(), JSON_NULL)));
     }
 
     /** Removes the values of secret headers. Reserved headers are never changed. */
@@ -150,21 +161,6 @@ public final class SecretPaths {
         return Headers.of(headers.entries().stream()
                 .map(entry -> isSecretHeader(entry.key()) ? new Headers.Entry(entry.key(), null) : entry)
                 .toList());
-    }
-
-    /** Like {@link #redact(Bytes, String)}, for a stored row. Only exact names match, because erasing cannot be undone. */
-    public Optional<Bytes> scrub(Bytes payload, @Nullable String contentType) {
-        return replace(payload, contentType, true);
-    }
-
-    private Optional<Bytes> replace(Bytes payload, @Nullable String contentType, boolean isExact) {
-        if (payloadPaths.isEmpty()) {
-            return Optional.of(payload);
-        }
-        return find(payload, contentType, isExact)
-                .map(found -> found.ranges().isEmpty()
-                        ? payload
-                        : Bytes.of(JsonRedactor.replace(payload.array(), found.ranges(), JSON_NULL)));
     }
 
     /** Replaces secret values in the JSON object of a row's headers with empty strings. Returns empty for invalid JSON. */
@@ -178,7 +174,7 @@ public final class SecretPaths {
                     bytes, headerNames.stream().map(SecretPath::forHeader).toList());
             // Any path matches the whole of a document that is no object.
             if (json.stripLeading().startsWith("{")) {
-                found.ranges().andNot(JsonRedactor.find(bytes, MARK).ranges());
+                found.ranges().andNot(JsonRedactor.find(bytes, MARKS).ranges());
             }
             return Optional.of(Bytes.of(JsonRedactor.replace(bytes, found.ranges(), JSON_EMPTY_STRING))
                     .utf8());
@@ -204,7 +200,7 @@ public final class SecretPaths {
             }
         }
         if (payload != null && !payloadPaths.isEmpty()) {
-            Optional<JsonRedactor.Matches> found = find(payload, contentType, false);
+            Optional<JsonRedactor.Matches> found = find(payload, contentType);
             if (found.isEmpty()) {
                 return SecretMask.ALL;
             }
@@ -214,26 +210,21 @@ public final class SecretPaths {
     }
 
     /**
-     * Counts the places where scrubbing may have erased a secret. It leaves a null field or an empty header, and of a
-     * payload that is not JSON it leaves nothing.
+     * Whether a row looks as scrubbing would leave it: with a null field or an empty header, or without its payload if
+     * that was not JSON.
      */
-    public int countNullSecrets(@Nullable Bytes payload, @Nullable String contentType, Headers headers) {
-        int count = 0;
+    public boolean hasNullSecret(@Nullable Bytes payload, @Nullable String contentType, Headers headers) {
         for (Headers.Entry entry : headers.entries()) {
             Bytes value = entry.value();
             if (value != null && value.length() == 0 && isSecretHeader(entry.key())) {
-                count++;
+                return true;
             }
         }
-        if (payloadPaths.isEmpty()) {
-            return count;
-        }
-        return count
-                + (payload == null
-                        ? 1
-                        : find(payload, contentType, true)
-                                .map(JsonRedactor.Matches::nulls)
-                                .orElse(0));
+        return !payloadPaths.isEmpty()
+                && (payload == null
+                        || find(payload, contentType)
+                                .filter(JsonRedactor.Matches::hasNull)
+                                .isPresent());
     }
 
     /** The header of a moved row matches by the name that it has at its destination. */
@@ -260,12 +251,12 @@ public final class SecretPaths {
                         && !NON_UTF8_CHARSET.matcher(contentType).matches());
     }
 
-    private Optional<JsonRedactor.Matches> find(Bytes payload, @Nullable String contentType, boolean isExact) {
+    private Optional<JsonRedactor.Matches> find(Bytes payload, @Nullable String contentType) {
         if (!isJson(contentType)) {
             return Optional.empty();
         }
         try {
-            return Optional.of(JsonRedactor.find(payload.array(), payloadPaths, isExact));
+            return Optional.of(JsonRedactor.find(payload.array(), payloadPaths));
         } catch (JsonRedactor.InvalidJsonException e) {
             return Optional.empty();
         }

@@ -62,14 +62,14 @@ class SecretPathsTest {
         SecretPaths paths = SecretPaths.of(List.of("a.b"));
         for (String payload : List.of("{\"a\": {\"b\": 1}}", "{\"a\": [1]}", "1", "no JSON")) {
             Bytes whole = Bytes.utf8(payload);
-            Bytes scrubbed = paths.scrub(whole, JSON).orElse(null);
+            Bytes scrubbed = paths.redact(whole, JSON).orElse(null);
 
-            assertThat(paths.countNullSecrets(whole, JSON, Headers.empty()))
+            assertThat(paths.hasNullSecret(whole, JSON, Headers.empty()))
                     .as(payload)
-                    .isZero();
-            assertThat(paths.countNullSecrets(scrubbed, JSON, Headers.empty()))
+                    .isFalse();
+            assertThat(paths.hasNullSecret(scrubbed, JSON, Headers.empty()))
                     .as(payload)
-                    .isOne();
+                    .isTrue();
         }
     }
 
@@ -297,13 +297,5 @@ class SecretPathsTest {
 
     private static String quoted(String json) {
         return json.replace('\'', '"');
-    }
-
-    @Test
-    void scrubbingErasesOnlyTheExactName() {
-        Bytes payload = Bytes.utf8(quoted("{'card':1,'CARD':2,'card':3}"));
-
-        assertThat(SecretPaths.of(List.of("card")).scrub(payload, JSON).map(Bytes::utf8))
-                .contains(quoted("{'card':null,'CARD':2,'card':null}"));
     }
 }

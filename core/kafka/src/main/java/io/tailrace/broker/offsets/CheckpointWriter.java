@@ -57,16 +57,13 @@ public final class CheckpointWriter implements AutoCloseable {
         });
     }
 
-    /** Returns the checkpoints of the command, subscription and scrub groups of each source. */
+    /** Returns the checkpoints of the command and subscription groups of each source. */
     public static List<OffsetCheckpoint> executorCheckpoints(TailraceConfig config) {
         List<String> groups = new ArrayList<>();
         for (SourceConfig source : config.sources()) {
             groups.add(config.namespace().executorGroup(Topics.COMMANDS, source.name()));
             config.subscriptionNames()
                     .forEach(name -> groups.add(config.namespace().executorGroup(name, source.name())));
-            if (config.redact().scrubs()) {
-                groups.add(config.namespace().scrubGroup(source.name()));
-            }
         }
         return groups.stream().map(group -> new OffsetCheckpoint(config, group)).toList();
     }

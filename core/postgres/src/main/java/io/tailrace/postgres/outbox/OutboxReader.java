@@ -3,6 +3,7 @@ package io.tailrace.postgres.outbox;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Origin;
+import io.tailrace.contract.redact.Secrets;
 import io.tailrace.postgres.Sql;
 import java.sql.Connection;
 import java.sql.ResultSet;
@@ -46,6 +47,10 @@ public final class OutboxReader {
             FROM unnest(?::uuid[], ?::text[], ?::text[], ?::text[]) WITH ORDINALITY w (event, name, key, tenant, n)
             JOIN %s ON %s GROUP BY w.n""";
 
+    private static final String IS_INSERTED_BEFORE = """
+            SELECT EXISTS (SELECT FROM %s o LEFT JOIN %s d USING (id, occurred_at)
+                            WHERE id = ? AND coalesce(d.inserted_at, occurred_at) < %s)""";
+
     /** Tells an event from others with its id. Headers expose ids, so an id alone must not give access to a payload. */
     public record Identity(
             UUID id,
@@ -56,9 +61,11 @@ public final class OutboxReader {
     /** How many rows have an identity, and the size of their largest payload. */
     public record Matches(int rows, int payloadBytes) {}
 
+    private final TableNames names;
     private final String table;
 
     public OutboxReader(TableNames names) {
+        this.names = names;
         this.table = names.qualified(names.outbox());
     }
 
@@ -113,6 +120,27 @@ public final class OutboxReader {
     public OutboxRow first(Connection connection, UUID id) throws SQLException {
         String sql = SELECT.formatted(CONTENT, table) + "id = ? ORDER BY occurred_at LIMIT 1";
         return Sql.one(connection, sql, OutboxReader::read, id);
+    }
+
+    /** Whether the row has the {@link ScrubMark}, or is old enough to lack it and has a null secret. */
+    public boolean mayBeScrubbed(Connection connection, OutboxRow row, Secrets secrets) throws SQLException {
+        if (ScrubMark.isIn(row.headersJson())) {
+            return true;
+        }
+        return ScrubMark.hasNullSecret(secrets.ofEvent(row.name()), row.payload(), row.contentType(), row.headersJson())
+                && Sql.isTrue(
+                        connection,
+                        IS_INSERTED_BEFORE.formatted(
+                                table,
+                                names.qualified("event_insert_time"),
+                                ScrubMark.unmarkedUntil(connection, names)),
+                        row.id());
+    }
+
+    /** Returns the row that was found, unless it {@link #mayBeScrubbed}. */
+    public Optional<OutboxRow> unlessScrubbed(Connection connection, Optional<OutboxRow> found, Secrets secrets)
+            throws SQLException {
+        return found.isPresent() && mayBeScrubbed(connection, found.get(), secrets) ? Optional.empty() : found;
     }
 
     private Optional<OutboxRow> findOnly(Connection connection, String condition, Object... parameters)

@@ -7,7 +7,6 @@ import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.name.RowName;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Origin;
-import io.tailrace.contract.redact.Secrets;
 import io.tailrace.postgres.format.HeadersColumn;
 import java.time.Instant;
 import java.util.Objects;
@@ -42,14 +41,10 @@ public record OutboxRow(
 
     /**
      * Returns the event as the engine writes it, except for {@code ce_source} and the delivery headers. Returns empty if a
-     * handler must not get the row, because its headers are malformed or it has a {@link StoredEvent#flaw}.
+     * handler must not get the row, because its headers are malformed, it has the {@link ScrubMark}, or it violates its
+     * contract. If the event has secrets, ask {@link OutboxReader#mayBeScrubbed} too.
      */
-    public Optional<StoredEvent> forHandler(Secrets secrets, Contracts contracts) {
-        return forHandler(secrets, contracts, null);
-    }
-
-    /** @param nullSecrets the header {@link HeaderName#NULL_SECRETS} of the event's dead letter */
-    public Optional<StoredEvent> forHandler(Secrets secrets, Contracts contracts, @Nullable String nullSecrets) {
+    public Optional<StoredEvent> forHandler(Contracts contracts) {
         HeadersColumn custom = HeadersColumn.parse(headersJson);
         Headers.Builder headers = Headers.builder()
                 .put(HeaderName.CE_SPECVERSION, "1.0")
@@ -66,12 +61,10 @@ public record OutboxRow(
                 .putIfPresent(HeaderName.CE_USERROLES, origin.userRoles())
                 .putIfPresent(HeaderName.CE_CORRELATIONID, origin.correlationId())
                 .putIfPresent(HeaderName.CE_CAUSATIONID, origin.causationId())
-                .putIfPresent(HeaderName.TRACEPARENT, origin.traceparent())
-                .putIfPresent(HeaderName.NULL_SECRETS, nullSecrets);
+                .putIfPresent(HeaderName.TRACEPARENT, origin.traceparent());
         custom.valid().forEach(headers::add);
         return Optional.of(new StoredEvent(headers.build(), payload))
-                .filter(event -> custom.problems().isEmpty()
-                        && event.flaw(secrets, contracts).isEmpty());
+                .filter(event -> custom.problems().isEmpty() && !event.violates(contracts));
     }
 
     /** Omits the payload and the headers, which may contain secrets. */

@@ -71,7 +71,9 @@ final class ArchivedInstallation implements AutoCloseable {
             "tailrace.inbound_start",
             "tailrace.subscription_start",
             "tailrace.run_log",
-            "tailrace.secret_path");
+            "tailrace.secret_path",
+            "tailrace.waiting_scrub",
+            "tailrace.unmarked_scrubs");
 
     private final Stack stack;
     private final Path directory;

@@ -281,7 +281,7 @@ class ArchitectureTest {
                 .and()
                 .haveNameNotMatching(ROOT
                         + "executor.(inbound.(InboundRecords|InboundStartTable|InboundTable|RereadRecords)|pause.PauseTable"
-                        + "|jta.JtaTransactions|limit.PermitTable|schedule.ScheduleTable|scrub.ScrubTable"
+                        + "|jta.JtaTransactions|limit.PermitTable|schedule.ScheduleTable|scrub.(ScrubTable|WaitingTable)"
                         + "|subscription.EnrollmentLock)(\\$.*)?")
                 // A Connection wrapper has to declare these types as return types.
                 .and(not(assignableTo(Connection.class)))

@@ -6,6 +6,7 @@ import io.tailrace.contract.header.Received;
 import io.tailrace.contract.name.Namespace;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Reason;
+import io.tailrace.contract.redact.SecretPaths;
 import io.tailrace.operations.RowState;
 import io.tailrace.operations.inbound.InboundTopic;
 import io.tailrace.testkit.ReleasedNames;
@@ -42,6 +43,7 @@ class StoredNamesTest {
             lines.add("reason of a dead letter: " + reason.text());
         }
         lines.add("entry of the headers column: " + Received.HEADER);
+        lines.add("entry of the headers column: " + SecretPaths.SCRUBBED_HEADER);
         lines.add("entry of the headers column: " + UserRoles.HEADER);
         lines.add("event name: " + Received.UNREADABLE_NAME);
         for (RowState state : RowState.values()) {

@@ -1,0 +1,85 @@
+package io.tailrace.executor.scrub;
+
+import io.tailrace.broker.subscription.CatchUp;
+import io.tailrace.broker.subscription.Enrollment;
+import io.tailrace.broker.subscription.Enrollments;
+import io.tailrace.broker.topic.RecordedSubscriptions;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.name.RowName;
+import io.tailrace.contract.route.RoutePattern;
+import io.tailrace.executor.scrub.ScrubRequest.Delivery;
+import io.tailrace.postgres.SubscriptionStartTable;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+
+/**
+ * Knows which subscriptions owe a delivered event, as of one moment. Read it after the events' requests and before their
+ * inbox rows: a catch-up that has ended by then has left an inbox row for each of its events.
+ *
+ * @param unenrolled the patterns of the subscriptions that the routers do not address: those that have not started, that
+ *     an earlier release runs, or that Kafka has lost
+ */
+record Takers(Map<String, Enrollment> enrolled, Map<String, Set<String>> unenrolled) {
+
+    static final Takers NONE = new Takers(Map.of(), Map.of());
+
+    /** Reads Kafka before the database, so that no transaction is open while a broker is slow. */
+    static Takers read(TailraceConfig config, Connection connection) throws SQLException {
+        Map<String, Enrollment> enrolled = new Enrollments(config).read();
+        Map<String, Set<String>> others = new HashMap<>();
+        Stream.concat(config.subscriptions().stream(), new RecordedSubscriptions(config).read().values().stream())
+                .forEach(each -> others.computeIfAbsent(each.name(), any -> new HashSet<>())
+                        .addAll(each.events()));
+        SubscriptionStartTable starts =
+                new SubscriptionStartTable(connection, config.source().tables());
+        if (starts.isReadable()) {
+            starts.read()
+                    .forEach(each -> others.computeIfAbsent(each.subscription(), any -> new HashSet<>())
+                            .add(each.pattern()));
+        }
+        others.keySet().removeAll(enrolled.keySet());
+        return new Takers(enrolled, others);
+    }
+
+    /** Returns the names of the subscriptions that have, or will get, an inbox row for the event. */
+    Set<String> owing(String name, Delivery event) {
+        List<String> patterns = RowName.event(name)
+                .name()
+                .map(valid -> RoutePattern.matching(valid, event.version()))
+                .orElse(List.of());
+        Set<String> owing = new TreeSet<>(addressed(event));
+        enrolled.forEach((subscription, enrollment) -> enrollment
+                .catchUp()
+                .filter(catchUp -> catchUp.origin() != CatchUp.Origin.NONE)
+                .filter(catchUp -> !Collections.disjoint(catchUp.patterns(), patterns))
+                .ifPresent(any -> owing.add(subscription)));
+        unenrolled.forEach((subscription, own) -> {
+            if (!Collections.disjoint(own, patterns)) {
+                owing.add(subscription);
+            }
+        });
+        return owing;
+    }
+
+    /**
+     * Returns the names of the subscriptions to which the router has sent the event. A rename keeps the address. After
+     * Kafka has lost an enrollment, only the name remains.
+     */
+    List<String> addressed(Delivery event) {
+        return enrolled.entrySet().stream()
+                .filter(each -> event.addresses().contains(each.getValue().address())
+                        || event.addresses().contains(each.getKey()))
+                .filter(each -> !event.isHistory()
+                        || each.getValue().spans().values().stream().anyMatch(Enrollment.Span::fromEarliest))
+                .map(Map.Entry::getKey)
+                .toList();
+    }
+}

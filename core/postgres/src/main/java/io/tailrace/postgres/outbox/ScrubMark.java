@@ -1,0 +1,81 @@
+package io.tailrace.postgres.outbox;
+
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
+import io.tailrace.contract.name.TableNames;
+import io.tailrace.contract.record.Bytes;
+import io.tailrace.contract.redact.SecretPaths;
+import io.tailrace.postgres.Sql;
+import io.tailrace.postgres.format.HeadersColumn;
+import java.io.IOException;
+import java.sql.Connection;
+import java.sql.SQLException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Records in an outbox row's {@code headers} column that its secrets were erased. The name is reserved, so whoever applies
+ * the rules for headers refuses to deliver the row, or a copy of it.
+ *
+ * <p>Earlier releases wrote no mark. The table {@code unmarked_scrubs} has the insert time up to which a null secret must
+ * therefore be taken for an erased one.
+ */
+public final class ScrubMark {
+
+    private static final String NAME = SecretPaths.SCRUBBED_HEADER;
+
+    private static final JsonFactory JSON = new JsonFactory();
+
+    private ScrubMark() {}
+
+    public static boolean isIn(@Nullable String headersJson) {
+        if (headersJson == null || !headersJson.contains(NAME)) {
+            return false;
+        }
+        try (JsonParser parser = JSON.createParser(headersJson)) {
+            boolean isObject = parser.nextToken() == JsonToken.START_OBJECT;
+            while (isObject && parser.nextToken() == JsonToken.FIELD_NAME) {
+                if (parser.currentName().equals(NAME)) {
+                    return true;
+                }
+                parser.nextToken();
+                parser.skipChildren();
+            }
+            return false;
+        } catch (IOException e) {
+            return false;
+        }
+    }
+
+    /** Puts the mark first, where it is found even if the rest is unreadable. It replaces JSON that is no object. */
+    public static String addTo(@Nullable String headersJson) {
+        if (headersJson != null && isIn(headersJson)) {
+            return headersJson;
+        }
+        String object = headersJson == null ? "" : headersJson.strip();
+        String members = object.startsWith("{") ? object.substring(1).stripLeading() : "}";
+        return "{\"" + NAME + "\":\"true\"" + (members.equals("}") ? "" : ",") + members;
+    }
+
+    /** Whether a row without the mark looks as scrubbing would have left it. Its application may have written it so. */
+    public static boolean hasNullSecret(
+            SecretPaths paths, @Nullable Bytes payload, @Nullable String contentType, @Nullable String headersJson) {
+        return !paths.isEmpty() && paths.hasNullSecret(payload, contentType, HeadersColumn.everyString(headersJson));
+    }
+
+    /** Returns an SQL expression for the insert time before which a scrubbed row may lack the mark. */
+    public static String unmarkedUntil(Connection connection, TableNames names) throws SQLException {
+        String table = names.qualified("unmarked_scrubs");
+        return Sql.isTrue(connection, "SELECT to_regclass(?) IS NOT NULL", table)
+                ? "(SELECT coalesce(max(until), '-infinity') FROM " + table + ")"
+                : "'infinity'::timestamptz";
+    }
+
+    /** Notes that this release's engine has started. Executors of the last release may still run for a while. */
+    public static void endUnmarkedScrubs(Connection connection, TableNames names) throws SQLException {
+        String table = names.qualified("unmarked_scrubs");
+        if (Sql.isTrue(connection, "SELECT has_table_privilege(to_regclass(?)::oid, 'UPDATE') IS TRUE", table)) {
+            Sql.run(connection, "UPDATE " + table + " SET until = now() + interval '30 days' WHERE until = 'infinity'");
+        }
+    }
+}
