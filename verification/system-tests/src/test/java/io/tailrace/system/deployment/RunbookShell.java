@@ -2,7 +2,6 @@ package io.tailrace.system.deployment;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.embedded.harness.JavaProcess;
 import io.tailrace.system.fixture.KafkaTools;
 import io.tailrace.system.fixture.RepositoryFiles;
 import java.io.IOException;
@@ -126,9 +125,7 @@ final class RunbookShell {
     }
 
     private static String execute(List<String> command) throws IOException, InterruptedException {
-        Process process = JavaProcess.passPassword(new ProcessBuilder(command))
-                .redirectErrorStream(true)
-                .start();
+        Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
         String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         assertThat(process.waitFor()).as("%s: %s", command, output).isZero();
         return output;
