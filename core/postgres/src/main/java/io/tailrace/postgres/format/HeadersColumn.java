@@ -116,6 +116,22 @@ public record HeadersColumn(Map<String, Bytes> valid, List<String> problems, boo
         }
     }
 
+    /** Whether there is a member with this name, also if it breaks a rule or the text after it cannot be read. */
+    public static boolean has(String json, String name) {
+        try (JsonParser parser = JSON.createParser(json)) {
+            boolean isObject = parser.nextToken() == JsonToken.START_OBJECT;
+            while (isObject && nextMember(parser)) {
+                if (parser.currentName().equals(name)) {
+                    return true;
+                }
+                parser.skipChildren();
+            }
+            return false;
+        } catch (IOException e) {
+            return false;
+        }
+    }
+
     /** Returns the valid members as the headers of a record. */
     public Headers toHeaders() {
         Headers.Builder headers = Headers.builder();

@@ -1,14 +1,10 @@
 package io.tailrace.postgres.outbox;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonToken;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.redact.SecretPaths;
 import io.tailrace.postgres.Sql;
 import io.tailrace.postgres.format.HeadersColumn;
-import java.io.IOException;
 import java.sql.Connection;
 import java.sql.SQLException;
 import org.jspecify.annotations.Nullable;
@@ -24,27 +20,10 @@ public final class ScrubMark {
 
     private static final String NAME = SecretPaths.SCRUBBED_HEADER;
 
-    private static final JsonFactory JSON = new JsonFactory();
-
     private ScrubMark() {}
 
     public static boolean isIn(@Nullable String headersJson) {
-        if (headersJson == null || !headersJson.contains(NAME)) {
-            return false;
-        }
-        try (JsonParser parser = JSON.createParser(headersJson)) {
-            boolean isObject = parser.nextToken() == JsonToken.START_OBJECT;
-            while (isObject && parser.nextToken() == JsonToken.FIELD_NAME) {
-                if (parser.currentName().equals(NAME)) {
-                    return true;
-                }
-                parser.nextToken();
-                parser.skipChildren();
-            }
-            return false;
-        } catch (IOException e) {
-            return false;
-        }
+        return headersJson != null && headersJson.contains(NAME) && HeadersColumn.has(headersJson, NAME);
     }
 
     /** Puts the mark first, where it is found even if the rest is unreadable. It replaces JSON that is no object. */
