@@ -117,6 +117,8 @@ public final class DevConfig {
                   database: app
                   user: postgres
                   # Tailrace reads the password from the file pgpass beside this one.
+                  properties:
+                    requireAuth: scram-sha-256 # No other program on this port learns the password.
                 kafka:
                   bootstrap-servers: 127.0.0.1:%d
                 topics:

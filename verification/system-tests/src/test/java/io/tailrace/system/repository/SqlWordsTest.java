@@ -4,7 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.contract.record.ControlAction;
 import io.tailrace.contract.record.PauseKind;
+import io.tailrace.contract.redact.DeclaredSecret;
 import io.tailrace.engine.mapping.ChangeMapper;
+import io.tailrace.engine.mapping.SecretMarker;
 import io.tailrace.executor.claim.Claim;
 import io.tailrace.system.fixture.RepositoryFiles;
 import java.io.IOException;
@@ -36,7 +38,8 @@ class SqlWordsTest {
     @Test
     void functionsWriteMessagesWithTheEnginesPrefixes() throws IOException {
         assertThat(literals("write_message\\(([^,]*),"))
-                .containsExactlyInAnyOrder(ChangeMapper.CONTROL_PREFIX, ChangeMapper.OUTBOX_PREFIX);
+                .containsExactlyInAnyOrder(
+                        ChangeMapper.CONTROL_PREFIX, ChangeMapper.OUTBOX_PREFIX, SecretMarker.PREFIX);
     }
 
     @Test
@@ -48,10 +51,12 @@ class SqlWordsTest {
     }
 
     @Test
-    void pausesHaveTheKnownKinds() throws IOException {
+    void pausesAndSecretsHaveTheKnownKinds() throws IOException {
         assertThat(literals("\\bkind (?:=|<>|IN) ('[^']*'|\\([^)]*\\))"))
-                .containsExactlyInAnyOrderElementsOf(
-                        Stream.of(PauseKind.values()).map(PauseKind::text).toList());
+                .containsExactlyInAnyOrderElementsOf(Stream.concat(
+                                Stream.of(PauseKind.values()).map(PauseKind::text),
+                                Stream.of(DeclaredSecret.EVENT, DeclaredSecret.COMMAND))
+                        .toList());
     }
 
     /** Returns the string literals in the first group of each match. */
