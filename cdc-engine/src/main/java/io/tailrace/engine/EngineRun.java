@@ -11,7 +11,7 @@ import io.tailrace.engine.debezium.DebeziumSettings;
 import io.tailrace.engine.debezium.WalStream;
 import io.tailrace.engine.mapping.ChangeMapper;
 import io.tailrace.engine.mapping.MessageSignatures;
-import io.tailrace.engine.mapping.SecretMarker;
+import io.tailrace.engine.mapping.SecretLabeler;
 import io.tailrace.engine.position.WalPosition;
 import io.tailrace.engine.preflight.PreflightCheck;
 import io.tailrace.engine.preflight.PreflightCheck.GapKind;
@@ -304,7 +304,7 @@ final class EngineRun {
                 new ChangeMapper(
                         CaptureSettingsFactory.of(config, from.epoch(), maxRecordBytes),
                         source.movedTables(),
-                        new SecretMarker(
+                        new SecretLabeler(
                                 config.redact(),
                                 source.declareSecrets(config.redact().declared())),
                         new MessageSignatures(source.messageKeys(), metrics::recordRefusedMessage)),

@@ -46,7 +46,7 @@ public final class ChangeMapper {
     private final MovedRowMapper movedRowMapper;
     private final CaptureWarnings warnings;
     private final MessageSignatures signatures;
-    private final SecretMarker secrets;
+    private final SecretLabeler secrets;
     private final Pattern heartbeat;
     /** The mapper for each column list; empty for a table that is not captured. */
     private final IdentityHashMap<ColumnLayout, Optional<TableRowMapper>> rowMappers = new IdentityHashMap<>();
@@ -62,16 +62,16 @@ public final class ChangeMapper {
 
     /** Creates a mapper for a database without moved tables and secrets. */
     public ChangeMapper(CaptureSettings settings) {
-        this(settings, id -> Optional.empty(), new SecretMarker(RedactConfig.NONE, List.of()));
+        this(settings, id -> Optional.empty(), new SecretLabeler(RedactConfig.NONE, List.of()));
     }
 
     /** Creates a mapper for changes that the engine makes itself, whose messages have no signature. */
-    public ChangeMapper(CaptureSettings settings, MovedTables movedTables, SecretMarker secrets) {
+    public ChangeMapper(CaptureSettings settings, MovedTables movedTables, SecretLabeler secrets) {
         this(settings, movedTables, secrets, new MessageSignatures(MessageKeys.NONE, () -> {}));
     }
 
     public ChangeMapper(
-            CaptureSettings settings, MovedTables movedTables, SecretMarker secrets, MessageSignatures signatures) {
+            CaptureSettings settings, MovedTables movedTables, SecretLabeler secrets, MessageSignatures signatures) {
         this.secrets = secrets;
         this.signatures = signatures;
         this.movedRowMapper = new MovedRowMapper(settings, movedTables);
@@ -159,7 +159,7 @@ public final class ChangeMapper {
                         .map(this::withSecrets);
                 yield new MappedChange(location, record.isPresent() ? ChangeType.CONTROL : ChangeType.OTHER, record);
             }
-            case SecretMarker.PREFIX -> {
+            case SecretLabeler.PREFIX -> {
                 secrets.follow(bytes, settings.tables().schema(), () -> signatures.admits(prefix, bytes, location));
                 yield new MappedChange(location, ChangeType.OTHER, Optional.empty());
             }

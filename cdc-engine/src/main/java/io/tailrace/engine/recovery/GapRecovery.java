@@ -5,7 +5,7 @@ import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.record.RecordKind;
 import io.tailrace.engine.mapping.ChangeMapper;
-import io.tailrace.engine.mapping.SecretMarker;
+import io.tailrace.engine.mapping.SecretLabeler;
 import io.tailrace.engine.position.WalPosition;
 import io.tailrace.engine.preflight.PreflightCheck;
 import io.tailrace.engine.preflight.PreflightCheck.Problem;
@@ -197,7 +197,7 @@ public final class GapRecovery {
                             CaptureSettingsFactory.of(
                                     config, outcome.epoch(), topics.maxRecordBytes(topics.compression())),
                             source.movedTables(),
-                            new SecretMarker(config.redact(), source.declareSecrets(List.of()))),
+                            new SecretLabeler(config.redact(), source.declareSecrets(List.of()))),
                     progress);
             return outcome.withPublished(republisher.publish(comparison.missing()));
         }

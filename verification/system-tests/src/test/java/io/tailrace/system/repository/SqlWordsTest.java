@@ -6,7 +6,7 @@ import io.tailrace.contract.record.ControlAction;
 import io.tailrace.contract.record.PauseKind;
 import io.tailrace.contract.redact.DeclaredSecret;
 import io.tailrace.engine.mapping.ChangeMapper;
-import io.tailrace.engine.mapping.SecretMarker;
+import io.tailrace.engine.mapping.SecretLabeler;
 import io.tailrace.executor.claim.Claim;
 import io.tailrace.system.fixture.RepositoryFiles;
 import java.io.IOException;
@@ -39,7 +39,7 @@ class SqlWordsTest {
     void functionsWriteMessagesWithTheEnginesPrefixes() throws IOException {
         assertThat(literals("write_message\\(([^,]*),"))
                 .containsExactlyInAnyOrder(
-                        ChangeMapper.CONTROL_PREFIX, ChangeMapper.OUTBOX_PREFIX, SecretMarker.PREFIX);
+                        ChangeMapper.CONTROL_PREFIX, ChangeMapper.OUTBOX_PREFIX, SecretLabeler.PREFIX);
     }
 
     @Test

@@ -20,9 +20,9 @@ import org.jspecify.annotations.Nullable;
  * {@code secret_path}, and follows the table's WAL messages, which precede every row that commits after a change. Not
  * thread-safe: each run has its own instance.
  */
-public final class SecretMarker {
+public final class SecretLabeler {
 
-    static final String PREFIX = "tailrace.secret";
+    public static final String PREFIX = "tailrace.secret";
 
     /** More than {@code declare_secret} can write. Any login can write a message, so larger ones are not parsed. */
     private static final int MAX_MESSAGE_BYTES = 32 * 1024;
@@ -36,7 +36,7 @@ public final class SecretMarker {
     private @Nullable DeclaredSecrets compiled;
 
     /** @param stored the table's rows */
-    public SecretMarker(RedactConfig own, List<DeclaredSecret> stored) {
+    public SecretLabeler(RedactConfig own, List<DeclaredSecret> stored) {
         this.own = own;
         this.stored = new LinkedHashSet<>(stored);
     }
