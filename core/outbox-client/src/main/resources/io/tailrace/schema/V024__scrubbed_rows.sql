@@ -18,7 +18,8 @@ COMMENT ON TABLE ${schema}.waiting_scrub IS 'Delivered events whose secrets are 
 
 -- Earlier releases erase secrets without marking the row. A new installation has no such rows, and so no row here.
 CREATE TABLE ${schema}.unmarked_scrubs (
-    until timestamptz NOT NULL
+    until    timestamptz NOT NULL,
+    only_row boolean PRIMARY KEY DEFAULT true CHECK (only_row)
 );
 
 COMMENT ON TABLE ${schema}.unmarked_scrubs IS 'An event that was inserted before this time may have lost its secrets without a mark.';
