@@ -31,6 +31,7 @@ import io.tailrace.executor.run.Channel;
 import io.tailrace.executor.run.ChannelHandlers;
 import io.tailrace.executor.run.DatabaseMonitor;
 import io.tailrace.executor.run.HandlerWatchdog;
+import io.tailrace.executor.run.KnownSecrets;
 import io.tailrace.executor.run.OutcomeLog;
 import io.tailrace.executor.run.PayloadLoader;
 import io.tailrace.executor.run.RowWorker;
@@ -78,6 +79,7 @@ final class ChannelWorkers implements AutoCloseable {
 
     private final TailraceConfig config;
     private final String name;
+    private final KnownSecrets secrets;
     final ExecutorMetrics metrics;
     private final HandlerWatchdog watchdog = new HandlerWatchdog();
     private final Deque<AutoCloseable> resources = new ConcurrentLinkedDeque<>();
@@ -90,7 +92,9 @@ final class ChannelWorkers implements AutoCloseable {
     private volatile @Nullable WorkerContext context;
     private volatile @Nullable ExecutorConsumer startedConsumer;
 
-    ChannelWorkers(TailraceConfig config, String name, MeterRegistry registry, Activity activity) {
+    ChannelWorkers(
+            TailraceConfig config, String name, KnownSecrets secrets, MeterRegistry registry, Activity activity) {
+        this.secrets = secrets;
         this.config = config;
         this.name = name;
         this.metrics = new ExecutorMetrics(
@@ -112,7 +116,7 @@ final class ChannelWorkers implements AutoCloseable {
             HikariDataSource pool,
             Clock clock) {
         source = rowSource;
-        Channel channel = Channel.of(config, handlers, clock, Math::random);
+        Channel channel = Channel.of(config, handlers, secrets, clock, Math::random);
         ReplySender replies = closeOnStop(new ReplySender(config, name, pool, channel.table(), metrics));
         // Runs once more at shutdown, after the producer has closed.
         closeOnStop(replies::recordDeadLetters);
@@ -133,8 +137,7 @@ final class ChannelWorkers implements AutoCloseable {
         Limits limits = closeOnStop(
                 new Limits(config, name, pool, handlers::hasHandler, queues, longestLimitedRun(handlers), metrics));
         PayloadLoader payloads = new PayloadLoader(config);
-        RowScrubber scrubber =
-                new RowScrubber(config, () -> channel.secrets().current().erased(), metrics);
+        RowScrubber scrubber = new RowScrubber(config, () -> secrets.current().erased(), metrics);
         OutcomeLog log = new OutcomeLog(handlers, metrics);
         WorkerContext shared = new WorkerContext(
                 channel, pool, peers, payloads, scrubber, database, pauses, limits, replies, log, metrics);

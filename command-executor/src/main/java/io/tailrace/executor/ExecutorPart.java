@@ -1,6 +1,7 @@
 package io.tailrace.executor;
 
 import io.micrometer.core.instrument.MeterRegistry;
+import io.tailrace.broker.client.BackgroundTasks;
 import io.tailrace.broker.client.KafkaPropertiesValidator;
 import io.tailrace.broker.client.MarkerBugCheck;
 import io.tailrace.broker.client.MetadataLag;
@@ -36,6 +37,7 @@ import io.tailrace.executor.metrics.EndpointMetrics;
 import io.tailrace.executor.metrics.HandlerMetrics;
 import io.tailrace.executor.run.Channel;
 import io.tailrace.executor.run.ChannelHandlers;
+import io.tailrace.executor.run.KnownSecrets;
 import io.tailrace.executor.schedule.DeclaredSchedules;
 import io.tailrace.executor.schedule.ScheduleKeeper;
 import io.tailrace.executor.scrub.SecretScrubber;
@@ -78,6 +80,7 @@ public final class ExecutorPart implements Part {
     private final Clock clock;
     private final MeterRegistry registry;
     private final HistoryRecorder history;
+    private final KnownSecrets secrets;
     private final ChannelWorkers workers;
     private final CopyGate copyGate;
     private final Endpoints endpoints = new Endpoints();
@@ -109,7 +112,8 @@ public final class ExecutorPart implements Part {
         this.clock = clock;
         this.registry = registry;
         this.history = new HistoryRecorder(this.config, this);
-        this.workers = new ChannelWorkers(this.config, Topics.COMMANDS, registry, history.activity());
+        this.secrets = new KnownSecrets(config.redact(), config.source().tables());
+        this.workers = new ChannelWorkers(this.config, Topics.COMMANDS, secrets, registry, history.activity());
         this.copyGate = new CopyGate(this.config, workers);
     }
 
@@ -256,7 +260,11 @@ public final class ExecutorPart implements Part {
             @Nullable ExternalHandler webhook,
             ExecutorPool pool) {
         ChannelWorkers channel = new ChannelWorkers(
-                SubscriptionSource.configOf(config, subscription), subscription.name(), registry, history.activity());
+                SubscriptionSource.configOf(config, subscription),
+                subscription.name(),
+                secrets,
+                registry,
+                history.activity());
         subscriptions.add(channel);
         channel.open(
                 new SubscriptionSource(
@@ -335,6 +343,8 @@ public final class ExecutorPart implements Part {
             workers.closeOnStop(new SecretScrubber(config, workers.pool(), workers.metrics, clock))
                     .start();
         }
+        workers.closeOnStop(BackgroundTasks.start(
+                "executor-secrets", Duration.ZERO, KnownSecrets.MAX_AGE, () -> secrets.refresh(workers.pool())));
         workers.closeOnStop(new ScheduleKeeper(config, handlers, workers.pool(), registry))
                 .start();
         workers.closeOnStop(new CheckpointWriter(config));

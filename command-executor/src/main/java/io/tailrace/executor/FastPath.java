@@ -24,6 +24,7 @@ import io.tailrace.executor.run.Channel;
 import io.tailrace.executor.run.ChannelHandlers;
 import io.tailrace.executor.run.HandlerInvoker;
 import io.tailrace.executor.run.HandlerWatchdog;
+import io.tailrace.executor.run.KnownSecrets;
 import io.tailrace.executor.run.SingleRowRunner;
 import io.tailrace.postgres.outbox.OutboxReader;
 import io.tailrace.postgres.outbox.OutboxRow;
@@ -146,7 +147,12 @@ public final class FastPath implements AutoCloseable {
         this.pauseTable = new PauseTable(config.source().tables(), subscription);
         this.limits = new LimitRules(config.limits(), subscription);
         this.contracts = ContractsConfig.of(configured).contracts();
-        Channel channel = Channel.of(config, new ChannelHandlers(subscription, handlers), clock, () -> 0.5);
+        Channel channel = Channel.of(
+                config,
+                new ChannelHandlers(subscription, handlers),
+                new KnownSecrets(config.redact(), config.source().tables()),
+                clock,
+                () -> 0.5);
         HandlerInvoker invoker = new HandlerInvoker(channel, watchdog, metrics::recordDuration);
         this.runner = new SingleRowRunner(channel, invoker, Connection::commit);
     }

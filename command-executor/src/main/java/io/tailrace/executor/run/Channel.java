@@ -50,11 +50,11 @@ public record Channel(
     /** Time for the claim and the stamp. It also lets the executor detect a handler timeout before the server does. */
     private static final Duration TRANSACTION_MARGIN = Duration.ofSeconds(5);
 
-    public static Channel of(TailraceConfig config, ChannelHandlers handlers, Clock clock, DoubleSupplier jitter) {
+    public static Channel of(
+            TailraceConfig config, ChannelHandlers handlers, KnownSecrets secrets, Clock clock, DoubleSupplier jitter) {
         SourceConfig source = config.source();
         Duration limit = transactionLimit(config.executor());
         RowTable table = tableOf(handlers, source.tables(), limit);
-        KnownSecrets secrets = new KnownSecrets(config.redact(), source.tables());
         Optional<SubscriptionConfig> subscription = config.subscriptions().stream()
                 .filter(each -> each.name().equals(handlers.channel()))
                 .findFirst();

@@ -16,18 +16,22 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReference;
+import javax.sql.DataSource;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * A channel's copy of the declared secrets: those of its settings, and those of the table {@code secret_path}.
+ * An executor's copy of the declared secrets: those of its settings, and those of the table {@code secret_path}.
  *
  * <p>A row's record names the paths that were stored when the row was committed. If the copy lacks one of them, or the
- * record has only the row's id, the table is read before the row runs. Other rows cause a query only when the copy is
- * old. Thread-safe.
+ * record has only the row's id, the table is read before the row runs. Other rows cause no query. Thread-safe.
  */
 public final class KnownSecrets {
 
+    private static final Logger LOG = LoggerFactory.getLogger(KnownSecrets.class);
+
     /** How long an older row can miss a new path, and how long a forgotten path still applies. */
-    private static final Duration MAX_AGE = Duration.ofSeconds(10);
+    public static final Duration MAX_AGE = Duration.ofSeconds(10);
 
     private record Copy(List<DeclaredSecret> stored, DeclaredSecrets all, long readAtNanos) {
 
@@ -55,12 +59,20 @@ public final class KnownSecrets {
     void catchUp(Connection connection, RowTask task) throws SQLException {
         if (mayLack(task)) {
             read(connection);
-        } else {
-            readIfOld(connection);
         }
     }
 
-    /** For rows that have no record. */
+    /** Is called every {@link #MAX_AGE}. A failure is left to the workers, who report an outage. */
+    public void refresh(DataSource pool) {
+        try (Connection connection = pool.getConnection()) {
+            read(connection);
+            connection.rollback();
+        } catch (SQLException e) {
+            LOG.debug("Failed to read the paths of secrets; will retry", e);
+        }
+    }
+
+    /** For the fast path, which has neither records nor a thread. */
     public void readIfOld(Connection connection) throws SQLException {
         if (copy().age().compareTo(MAX_AGE) >= 0) {
             read(connection);
