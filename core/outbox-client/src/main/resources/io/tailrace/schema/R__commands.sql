@@ -44,6 +44,39 @@ BEGIN
 END
 $sql$;
 
+-- Refuses a row that breaks a limit, with the error of the constraint that V001 or V012 has for it. PostgreSQL tests constraints in
+-- the order of their names. row_name is null for a row that may have any size; root is the table's name, relation that of a partition.
+-- The triggers of R__inserts.sql call it. So do the functions below before a change that ends a large command's exemption, because
+-- an upgraded table still has the constraint, whose error would quote the stored row to the caller.
+CREATE OR REPLACE FUNCTION ${schema}.check_row(r anyelement, row_name text, max_attempts integer, root text, home name, relation name)
+    RETURNS void LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $sql$
+DECLARE
+    rule text := CASE
+        WHEN length(r.causation_id) > 64 THEN '_causation_id_check'
+        WHEN num_nonnulls(r.payload, r.payload_binary) > 1 THEN '_check'
+        WHEN length(r.content_type) > 255 THEN '_content_type_check'
+        WHEN length(r.correlation_id) > 64 THEN '_correlation_id_check'
+        WHEN max_attempts < 1 THEN '_max_attempts_check'
+        WHEN length(r.ordering_key) > 512 THEN '_ordering_key_check'
+        WHEN length(r.tenant_id) > 64 THEN '_tenant_id_check'
+        WHEN length(r.traceparent) > 128 THEN '_traceparent_check'
+        WHEN length(r.user_id) > 64 THEN '_user_id_check'
+        WHEN length(r.user_roles) > 512 THEN '_user_roles_check' END;
+BEGIN
+    IF rule IS NOT NULL THEN
+        -- The cast shortens a long table name, as PostgreSQL does when it names a constraint.
+        rule := substr((rule || root)::name, length(rule) + 1) || rule;
+    ELSIF octet_length(row_name)::bigint + coalesce(octet_length(r.headers::text), 0) + coalesce(octet_length(r.payload::text), 0)
+            + 2::bigint * coalesce(octet_length(r.payload_binary), 0) > 67108864 THEN
+        rule := 'row_size_check';
+    ELSE
+        RETURN;
+    END IF;
+    RAISE check_violation USING CONSTRAINT = rule, TABLE = relation, SCHEMA = home,
+        MESSAGE = format('new row for relation "%s" violates check constraint "%s"', relation, rule);
+END
+$sql$;
+
 -- Cancels a pending command that is not running.
 CREATE OR REPLACE FUNCTION ${schema}.cancel_command(id uuid) RETURNS text
     LANGUAGE plpgsql VOLATILE SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $sql$
@@ -91,6 +124,9 @@ BEGIN
         RETURN 'NOT_PENDING';
     END IF;
     leaves := command.place IS NOT NULL AND move_command.run_at > clock_timestamp();
+    IF leaves OR command.place IS NULL THEN
+        PERFORM ${schema}.check_row(command, command.command_name, NULL, ${command_name_text}, ${schema_text}, ${command_name_text});
+    END IF;
     IF leaves THEN
         -- The first of two messages, each with its own revision. It makes the router dispatch the row at its old place. The executor
         -- then finds no place and tells the router to remove the row from the queue.
@@ -145,10 +181,17 @@ CREATE OR REPLACE FUNCTION ${schema}.replace_command(
 #variable_conflict use_column
 DECLARE
     hidden text[] := ${schema}.hide_plans();
+    command ${command}%ROWTYPE;
 BEGIN
     -- The row stays locked, so the copy below is of the cancelled version.
     outcome := ${schema}.cancel_command(replace_command.id);
     IF outcome = 'OK' THEN
+        SELECT c.* INTO command FROM ${command} c WHERE c.id = replace_command.id;
+        IF replace_command.payload IS NOT NULL THEN
+            command.payload := replace_command.payload;
+            command.payload_binary := NULL;
+        END IF;
+        PERFORM ${schema}.check_row(command, command.command_name, NULL, ${command_name_text}, ${schema_text}, ${command_name_text});
         INSERT INTO ${command} (command_name, ordering_key, payload, payload_binary, content_type, headers, run_at, dedup_key,
                 max_attempts, tenant_id, user_id, user_roles, correlation_id, causation_id, traceparent)
             SELECT c.command_name, c.ordering_key, coalesce(replace_command.payload, c.payload),
@@ -193,6 +236,9 @@ BEGIN
     IF command.dedup_key IS NOT NULL AND NOT command.halts
             AND ${schema}.pending_command(${schema}.paired_dedup_key(command.dedup_key), concat(command.tenant_id)) IS NOT NULL THEN
         RETURN 'DUPLICATE';
+    END IF;
+    IF command.place IS NULL THEN
+        PERFORM ${schema}.check_row(command, command.command_name, NULL, ${command_name_text}, ${schema_text}, ${command_name_text});
     END IF;
     -- A request that committed after the command died must not cancel the replay.
     DELETE FROM ${schema}.cancel_request r WHERE r.id = requeue_command.id;

@@ -181,37 +181,6 @@ BEGIN
 END
 $sql$;
 
--- Refuses a row that breaks a limit, with the error of the constraint that V001 or V012 has for it. PostgreSQL tests constraints in
--- the order of their names. row_name is null for a row that may have any size; root is the table's name, relation that of a partition.
-CREATE OR REPLACE FUNCTION ${schema}.check_row(r anyelement, row_name text, max_attempts integer, root text, home name, relation name)
-    RETURNS void LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $sql$
-DECLARE
-    rule text := CASE
-        WHEN length(r.causation_id) > 64 THEN '_causation_id_check'
-        WHEN num_nonnulls(r.payload, r.payload_binary) > 1 THEN '_check'
-        WHEN length(r.content_type) > 255 THEN '_content_type_check'
-        WHEN length(r.correlation_id) > 64 THEN '_correlation_id_check'
-        WHEN max_attempts < 1 THEN '_max_attempts_check'
-        WHEN length(r.ordering_key) > 512 THEN '_ordering_key_check'
-        WHEN length(r.tenant_id) > 64 THEN '_tenant_id_check'
-        WHEN length(r.traceparent) > 128 THEN '_traceparent_check'
-        WHEN length(r.user_id) > 64 THEN '_user_id_check'
-        WHEN length(r.user_roles) > 512 THEN '_user_roles_check' END;
-BEGIN
-    IF rule IS NOT NULL THEN
-        -- The cast shortens a long table name, as PostgreSQL does when it names a constraint.
-        rule := substr((rule || root)::name, length(rule) + 1) || rule;
-    ELSIF octet_length(row_name)::bigint + coalesce(octet_length(r.headers::text), 0) + coalesce(octet_length(r.payload::text), 0)
-            + 2::bigint * coalesce(octet_length(r.payload_binary), 0) > 67108864 THEN
-        rule := 'row_size_check';
-    ELSE
-        RETURN;
-    END IF;
-    RAISE check_violation USING CONSTRAINT = rule, TABLE = relation, SCHEMA = home,
-        MESSAGE = format('new row for relation "%s" violates check constraint "%s"', relation, rule);
-END
-$sql$;
-
 -- The check_ functions take the place of CHECK constraints and of a trigger's WHEN, which PostgreSQL parses anew for each statement.
 -- Their test reads only the stored sizes. Values of 64 KiB cannot decompress to the limit of a row.
 CREATE OR REPLACE FUNCTION ${schema}.check_event() RETURNS trigger LANGUAGE plpgsql SECURITY DEFINER AS $sql$

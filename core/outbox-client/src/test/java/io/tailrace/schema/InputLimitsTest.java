@@ -2,6 +2,7 @@ package io.tailrace.schema;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.SoftAssertions.assertSoftly;
 
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.testkit.RealParts;
@@ -47,6 +48,38 @@ class InputLimitsTest {
             String notice = Schema.messageNotice(connection, TableNames.DEFAULT).orElseThrow();
             SchemaJdbc.run(connection, notice.substring(notice.indexOf("REVOKE"), notice.lastIndexOf(';')));
             assertThat(Schema.messageNotice(connection, TableNames.DEFAULT)).isEmpty();
+        }
+    }
+
+    /** The error of a constraint would quote the row, with the rights of the function's owner. */
+    @Test
+    void sizeLimitOfUpgradedTablesQuotesNoStoredCommand(Stack stack) throws Exception {
+        try (Connection connection = stack.connect()) {
+            UpgradeTest.installReleaseInUse(
+                    connection, SchemaTestDatabase.ownership(stack), UpgradeTest.SECOND_RELEASE, false);
+            SchemaTestDatabase.migrate(stack);
+            stack.execute("""
+                    INSERT INTO tailrace.internal_command (command_name, status, place, payload_binary, user_id)
+                    SELECT name, status, place, convert_to(repeat(repeat('x', 1024), kib), 'UTF8'), 'private'
+                    FROM (VALUES ('dead', 'DEAD', NULL, 32768), ('placed', 'PENDING', 1, 32768), ('small', 'PENDING', NULL, 1))
+                        v (name, status, place, kib)""");
+            String call = "SELECT tailrace.%s::text FROM tailrace.internal_command WHERE command_name = '%s'";
+
+            assertSoftly(softly -> List.of(
+                            call.formatted("requeue_command(id)", "dead"),
+                            call.formatted("reschedule_command(id, 'infinity')", "placed"),
+                            call.formatted("replace_command(id)", "placed"),
+                            call.formatted("replace_command(id, to_json(repeat(repeat('x', 1024), 65536)))", "small"))
+                    .forEach(sql -> softly.assertThatThrownBy(() -> SchemaJdbc.run(connection, sql))
+                            .as(sql)
+                            .hasMessageContaining("row_size_check")
+                            .hasMessageNotContaining("private")));
+            assertThat(SchemaTestDatabase.rows(connection, call.formatted("run_command_now(id)", "placed")))
+                    .containsExactly("OK");
+            assertThat(SchemaTestDatabase.rows(connection, call.formatted("replace_command(id, '1')", "placed")))
+                    .singleElement()
+                    .asString()
+                    .startsWith("(OK,");
         }
     }
 

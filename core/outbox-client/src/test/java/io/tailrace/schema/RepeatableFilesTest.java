@@ -27,7 +27,7 @@ class RepeatableFilesTest {
             "e4f08848f03b",
             "0162ceeb3f9b",
             "61853cbff7a1",
-            "2b78dbddeece");
+            "ef554b236413");
 
     @Test
     void changedFileRequiresNewRevision() {
