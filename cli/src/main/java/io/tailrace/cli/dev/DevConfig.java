@@ -160,6 +160,10 @@ public final class DevConfig {
                     config.source().tables(),
                     Scope.ALL,
                     Ownership.of(config.namespace(), config.source().name()));
+            // No other login uses this database, so dev gives the answer that changes nothing.
+            if (Schema.messageQuestion(connection, config.source().tables()).isPresent()) {
+                Schema.acceptUnsignedMessages(connection, config.source().tables());
+            }
         }
     }
 

@@ -2,7 +2,9 @@ package io.tailrace.cli.runtime;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertAll;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tailrace.cli.CliRunner;
@@ -18,6 +20,7 @@ import io.tailrace.executor.handler.CommandContext;
 import io.tailrace.executor.handler.CommandHandler;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.handler.Result;
+import io.tailrace.runtime.Tailrace;
 import io.tailrace.runtime.config.ConfigFile;
 import io.tailrace.runtime.parts.MultiSourcePart;
 import io.tailrace.runtime.parts.PartType;
@@ -134,6 +137,37 @@ class SeveralSourcesTest {
                     .hasMessageContaining("source " + other + ": ");
             assertThat(engines.health().state()).isEqualTo(State.FAILED);
         }
+    }
+
+    @Test
+    void answerAboutUnsignedMessagesChangesNoSourceThatWasNotAsked(Stack stack) throws Exception {
+        String later = stack.database();
+        String old = stack.anotherDatabase("old");
+        String added = stack.anotherDatabase("added");
+        String file = writeConfig(stack, source(stack, later), source(stack, old), source(stack, added))
+                .toString();
+        CliRunner.tailrace("db", "migrate", "-c", file, "--source", later + "," + old);
+        execute(stack, old, """
+                UPDATE tailrace.schema_version SET applied_at = '2020-01-01' WHERE version = 1;
+                UPDATE tailrace.message_key SET unsigned_until = 'infinity'""");
+        String accepts = "SELECT count(accepted_at) FROM tailrace.message_key";
+
+        Throwable asked = catchThrowable(() -> Tailrace.builder(Path.of(file)).migrate());
+        CliResult answered = CliRunner.tailrace("db", "migrate", "-c", file, "--unsigned-messages", "accept");
+
+        assertAll(
+                () -> assertThat(asked).hasMessageContainingAll("source " + old, "--unsigned-messages"),
+                () -> assertThat(count(stack, later, accepts)).isZero());
+        assertThat(count(stack, old, accepts)).isOne();
+        assertThat(count(stack, added, accepts)).isOne();
+        assertThat(answered.exitCode()).isEqualTo(ExitCodes.REFUSED);
+        assertThat(answered.err()).contains("--source " + later);
+
+        CliRunner.tailrace("db", "migrate", "-c", file, "--unsigned-messages", "accept", "--source", later + "," + old);
+        assertThat(CliRunner.tailrace("db", "migrate", "-c", file, "--unsigned-messages", "accept")
+                        .exitCode())
+                .as("a script may pass the policy that all sources have")
+                .isZero();
     }
 
     @Test

@@ -80,7 +80,7 @@ final class Migrator {
         if (withSlot && !installed) {
             new Grants(grants.stream().map(RoleGrant::role).toList(), List.of()).requireRoles(connection);
             migrate(Grants.NONE);
-        } else if (lacksFiles(history)) {
+        } else if (history.isEmpty() || Migration.of(scope).stream().anyMatch(history.get()::needs)) {
             lock.runExclusively(() -> {
                 applyMissingFiles();
                 if (scope == Scope.ALL) {
@@ -110,14 +110,6 @@ final class Migrator {
             });
         }
         return new MigrationReport(changes, notes);
-    }
-
-    boolean lacksFiles() throws SQLException {
-        return lacksFiles(readHistory());
-    }
-
-    private boolean lacksFiles(Optional<MigrationHistory> history) {
-        return history.isEmpty() || Migration.of(scope).stream().anyMatch(history.get()::needs);
     }
 
     /** Empty also for another program's table of that name, which {@link #prepare} then refuses. */

@@ -212,12 +212,20 @@ public final class Schema {
     }
 
     /**
-     * Call it before a migration that neither accepts nor refuses unsigned messages afterwards. Read-only.
-     *
-     * @throws StartRefused if the installation accepts them only because it is older than the signatures
+     * Returns the refusal for a migration that neither accepts nor refuses unsigned messages afterwards. It is empty unless
+     * the installation accepts them only because it is older than the signatures. Read-only.
      */
-    public static void requireAnswerOnUnsignedMessages(Connection connection, TableNames tables) throws SQLException {
-        UnsignedMessages.requireAnswer(connection, tables);
+    public static Optional<String> messageQuestion(Connection connection, TableNames tables) throws SQLException {
+        return UnsignedMessages.question(connection, tables);
+    }
+
+    /**
+     * Whether the installation has the opposite policy for unsigned messages. A database without a source row has no policy,
+     * and nor has one with a {@link #messageQuestion}. Read-only.
+     */
+    public static boolean hasOtherMessagePolicy(Connection connection, TableNames tables, boolean accepts)
+            throws SQLException {
+        return UnsignedMessages.hasOtherPolicy(connection, tables, accepts);
     }
 
     /**

@@ -156,12 +156,15 @@ public final class SchemaUpdate {
             throw new StartRefused(problems);
         }
         Ownership ownership = Ownership.of(namespace, source == null ? connection.getCatalog() : source);
-        Migrator migrator =
-                new Migrator(connection, tables, scope, ownership, MigrationLock.MAX_ATTEMPTS, SchemaUpdate::warn);
-        if (scope == Scope.ALL && migrator.lacksFiles()) {
-            UnsignedMessages.requireAnswer(connection, tables);
+        if (scope == Scope.ALL) {
+            // Also if no file is missing, because db migrate can fail between its last file and the answer.
+            UnsignedMessages.question(connection, tables).ifPresent(question -> {
+                throw new StartRefused(question);
+            });
         }
-        MigrationReport report = migrator.update(List.copyOf(grants.values()), withSlot);
+        MigrationReport report = new Migrator(
+                        connection, tables, scope, ownership, MigrationLock.MAX_ATTEMPTS, SchemaUpdate::warn)
+                .update(List.copyOf(grants.values()), withSlot);
         if (report.changed() && scope == Scope.ALL) {
             SchemaJdbc.inTransaction(connection, () -> Schema.presetRecordLimit(connection, tables, maxMessageBytes));
         }

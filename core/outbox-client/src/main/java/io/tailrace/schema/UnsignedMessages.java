@@ -1,10 +1,10 @@
 package io.tailrace.schema;
 
-import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.name.TableNames;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Consumer;
 
 /** Sets whether the engine accepts WAL messages without a signature. See {@code docs/run/rights.md}. */
@@ -19,14 +19,15 @@ final class UnsignedMessages {
 
     /**
      * Every transaction holds a lock on its virtual id. Leaves out those that write no message: vacuum, the readers of slots,
-     * and the one that holds upkeep's lock behind a pooler, which never ends.
+     * and those that hold the locks of {@code AdvisoryLocks} behind a pooler for as long as a part runs.
      */
     private static final String OPEN_TRANSACTIONS = """
             SELECT format('pid %s (%s, transaction %s)', a.pid, a.usename, l.virtualxid)
             FROM pg_catalog.pg_locks l JOIN pg_catalog.pg_stat_activity a ON a.pid = l.pid
             WHERE l.locktype = 'virtualxid' AND l.granted AND l.mode = 'ExclusiveLock'
                 AND a.datname = current_database() AND a.usesysid IS NOT NULL AND a.pid <> pg_catalog.pg_backend_pid()
-                AND NOT (a.application_name = 'tailrace upkeep' AND a.backend_xid IS NULL AND a.backend_xmin IS NULL)
+                AND NOT (a.application_name IN ('tailrace upkeep', 'tailrace limits', 'tailrace receiver')
+                    AND a.backend_xid IS NULL AND a.backend_xmin IS NULL)
                 AND NOT EXISTS (SELECT FROM pg_catalog.pg_replication_slots s WHERE s.active_pid = a.pid)""";
 
     private static final String PREPARED_TRANSACTIONS =
@@ -41,17 +42,28 @@ final class UnsignedMessages {
                 || !SchemaJdbc.exists(connection, "SELECT FROM " + view + " WHERE unsigned_until < 'infinity'");
     }
 
-    /** @throws StartRefused if the installation accepts unsigned messages, and its owner has not chosen that */
-    static void requireAnswer(Connection connection, TableNames tables) throws SQLException {
+    /** Empty unless the installation accepts unsigned messages, and its owner has not chosen that. */
+    static Optional<String> question(Connection connection, TableNames tables) throws SQLException {
         try {
             SchemaJdbc.run(connection, SqlTemplate.of(tables).fillResource(QUESTION));
+            return Optional.empty();
         } catch (SQLException e) {
             if (!"55000".equals(e.getSQLState())) {
                 throw e;
             }
             // Without the severity, and the line of the SQL file.
-            throw new StartRefused(String.valueOf(e.getMessage()).replaceFirst("(?s).*?(nothing was [^\\n]*).*", "$1"));
+            return Optional.of(String.valueOf(e.getMessage()).replaceFirst("(?s).*?(nothing was [^\\n]*).*", "$1"));
         }
+    }
+
+    static boolean hasOtherPolicy(Connection connection, TableNames tables, boolean accepts) throws SQLException {
+        return SchemaJdbc.exists(
+                        connection,
+                        "SELECT WHERE pg_catalog.to_regclass(?) IS NOT NULL",
+                        tables.qualified(TableNames.SOURCE))
+                && Source.read(connection, tables).isPresent()
+                && question(connection, tables).isEmpty()
+                && areAccepted(connection, tables) != accepts;
     }
 
     static boolean accept(Connection connection, TableNames tables) throws SQLException {

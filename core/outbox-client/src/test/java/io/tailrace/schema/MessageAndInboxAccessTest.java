@@ -11,6 +11,8 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests when an upgraded installation starts to refuse unsigned messages, and who may use a name in the inbox. */
 @RealParts
@@ -44,13 +46,14 @@ class MessageAndInboxAccessTest {
         }
     }
 
-    @Test
-    void refusalDoesNotWaitForTheLockThatUpkeepHoldsBehindAPooler(Stack stack) throws Exception {
+    @ParameterizedTest
+    @ValueSource(strings = {"upkeep", "limits", "receiver"})
+    void refusalDoesNotWaitForALockThatAPartHoldsBehindAPooler(String part, Stack stack) throws Exception {
         SchemaTestDatabase.migrate(stack);
         try (Connection connection = stack.connect();
                 Connection holder = stack.connect()) {
             Schema.acceptUnsignedMessages(connection, TableNames.DEFAULT);
-            SchemaJdbc.run(holder, "SET application_name = 'tailrace upkeep'");
+            SchemaJdbc.run(holder, "SET application_name = 'tailrace " + part + "'");
             SchemaJdbc.run(holder, "BEGIN; SELECT pg_try_advisory_xact_lock(1); SET LOCAL lock_timeout = 0");
 
             assertThat(Schema.refuseUnsignedMessages(connection, TableNames.DEFAULT, waiting -> {

@@ -34,12 +34,8 @@ class UnsignedAnswerTest {
                     false);
             assertAsked(stack, connection);
 
-            // As an upgrade to a release that did not ask.
+            // As a db migrate that fails after its last file, before it has stored the answer.
             SchemaTestDatabase.migrate(stack);
-            assertThat(SchemaUpdate.of(stack.namespace()).run(connection).done())
-                    .as("an application with a current schema must be able to restart")
-                    .isEmpty();
-            outdate(stack);
             assertAsked(stack, connection);
 
             assertThat(
@@ -62,13 +58,8 @@ class UnsignedAnswerTest {
 
             // An adopted copy of an old installation has a new source row.
             stack.execute("UPDATE tailrace.schema_version SET applied_at = '2020-01-01' WHERE version = 1");
-            outdate(stack);
             assertAsked(stack, connection);
         }
-    }
-
-    private static void outdate(Stack stack) throws SQLException {
-        stack.execute("UPDATE tailrace.schema_version SET checksum = '' WHERE description = 'R__messages'");
     }
 
     private static void assertAsked(Stack stack, Connection connection) throws SQLException {
@@ -85,7 +76,7 @@ class UnsignedAnswerTest {
     }
 
     private static void assertNotAsked(Stack stack, Connection connection) throws SQLException {
-        assertThat(SchemaUpdate.of(stack.namespace()).run(connection).done()).isNotEmpty();
+        SchemaUpdate.of(stack.namespace()).run(connection);
         stack.execute(SCRIPT);
     }
 }

@@ -269,7 +269,7 @@ public final class Tailrace implements AutoCloseable {
                 try (Connection connection =
                         Sessions.of(single.source(), SessionPurpose.SCHEMA).open()) {
                     SchemaUpdate.of(single).run(connection);
-                } catch (SQLException e) {
+                } catch (SQLException | StartRefused e) {
                     throw new StartRefused("source %s cannot be migrated: %s"
                             .formatted(single.source().name(), e.getMessage()));
                 }

@@ -144,7 +144,9 @@ public final class DbVerbs extends Verb.Group {
                 throws SQLException {
             TailraceConfig singleSource = before.config();
             PrintWriter err = err();
-            steps.requireAnswer(connection, singleSource.source().tables(), schema.scope());
+            boolean oneOfAll =
+                    !prefix.isEmpty() && config.sourceFilter(singleSource).isEmpty();
+            steps.requireAnswer(connection, singleSource.source(), schema.scope(), oneOfAll);
             int recordLimit = schema.isCaptured() ? recordLimit(singleSource) : 0;
             if (adoptCopy) {
                 // The migration checks them too, but only after the adoption has cancelled rows and created a slot.

@@ -1,6 +1,8 @@
 package io.tailrace.cli.verbs.db;
 
 import io.tailrace.cli.output.UsageError;
+import io.tailrace.contract.StartRefused;
+import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.postgres.SubscriberCheck;
 import io.tailrace.schema.Schema;
@@ -52,10 +54,23 @@ final class SchemaSteps {
         }
     }
 
-    /** Refuses to migrate an installation that must choose a policy for unsigned messages, unless the option does so. */
-    void requireAnswer(Connection connection, TableNames tables, Scope scope) throws SQLException {
+    /**
+     * Refuses to migrate an installation that must choose a policy for unsigned messages, unless the option does so.
+     *
+     * @param oneOfAll the source is one of several and was not named, so the option may be the answer for another source
+     */
+    void requireAnswer(Connection connection, SourceConfig source, Scope scope, boolean oneOfAll) throws SQLException {
         if (scope == Scope.ALL && unsigned == null) {
-            Schema.requireAnswerOnUnsignedMessages(connection, tables);
+            Schema.messageQuestion(connection, source.tables()).ifPresent(question -> {
+                throw new StartRefused(question);
+            });
+        } else if (unsigned != null
+                && oneOfAll
+                && Schema.hasOtherMessagePolicy(connection, source.tables(), unsigned == Unsigned.ACCEPT)) {
+            throw new StartRefused(
+                    ("nothing was migrated, because this source %s unsigned messages, and the option may be meant for another source."
+                                    + " Fix: to keep the policy, migrate without --unsigned-messages; to change it, add --source %s")
+                            .formatted(unsigned == Unsigned.ACCEPT ? "refuses" : "accepts", source.name()));
         }
     }
 
