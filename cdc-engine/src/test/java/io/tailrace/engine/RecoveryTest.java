@@ -102,17 +102,58 @@ class RecoveryTest {
         stack.execute(EngineFixture.dropSlotSql(slot(stack)), CARD_ROW.formatted(3, "null", "NULL"));
         assertThat(recoverWithSecret(stack, false).publishedEvents()).isOne();
 
-        String raw = stack.namespace() + ".raw.events";
-        try (Admin admin = stack.admin()) {
-            admin.deleteTopics(List.of(raw)).all().get();
-        }
-        await().atMost(EngineFixture.TIMEOUT).until(() -> !stack.topics().contains(raw));
+        deleteRawEvents(stack);
         // The engine's start has set the end of the upgrade a month ahead.
         stack.execute(
                 "UPDATE tailrace.unmarked_scrubs SET until = now() WHERE until < now() + interval '31 days'",
                 CARD_ROW.formatted(4, "null", "NULL"));
         assertThat(recoverWithSecret(stack, false).notes()).anyMatch(note -> note.contains("withheld: 2 events"));
         assertThat(publishedCards(stack)).containsExactly(2L, 4L);
+    }
+
+    @Test
+    void doubtsOnlyRowsThatAnEarlierReleaseCanHaveScrubbedAndOffersAWayOut(Stack stack) throws Exception {
+        EngineFixture.migrate(stack);
+        String inbox = "INSERT INTO tailrace.delivery (subscription, event_id, status, rerun) VALUES ('s', '%s', %s)";
+        stack.execute(
+                "INSERT INTO tailrace.unmarked_scrubs VALUES ('infinity')",
+                CARD_ROW.formatted(1, "null", "NULL"),
+                CARD_ROW.formatted(2, "null", "NULL"),
+                inbox.formatted(new UUID(0, 2), "'PENDING', 1"),
+                CARD_ROW.formatted(3, "null", "NULL"),
+                inbox.formatted(new UUID(0, 3), "'DEAD', NULL"),
+                CARD_ROW.formatted(4, "4711, \"CARD\": null", "NULL"));
+        try (EngineFixture fixture = new EngineFixture(stack).started()) {
+            stack.reader().awaitCount(4, EngineFixture.TIMEOUT, fixture.topics.rawEvents());
+        }
+        await().atMost(EngineFixture.TIMEOUT)
+                .ignoreExceptions()
+                .untilAsserted(() -> stack.execute(
+                        "SELECT pg_replication_slot_advance('%s', pg_current_wal_lsn())".formatted(slot(stack))));
+        deleteRawEvents(stack);
+        stack.execute(CARD_ROW.formatted(5, "null", "NULL"));
+        String wayOut = "UPDATE \"tailrace\".\"unmarked_scrubs\" SET until = '-infinity'";
+
+        // The later recoveries find a moved slot, and a raw topic that looks whole.
+        for (boolean isDryRun : List.of(true, false, true, false)) {
+            RecoveryReport report = recoverWithSecret(stack, isDryRun);
+            assertThat(report.notes()).anySatisfy(note -> assertThat(note).contains("withheld: 2 events", wayOut));
+            assertThat(report.compared().orElseThrow().withheld().idsInDoubt())
+                    .containsExactly(new UUID(0, 1), new UUID(0, 2));
+        }
+        assertThat(publishedCards(stack)).containsExactly(3L, 4L, 5L);
+
+        stack.execute(wayOut);
+        assertThat(recoverWithSecret(stack, false).publishedEvents()).isEqualTo(2);
+        assertThat(publishedCards(stack)).containsExactlyInAnyOrder(1L, 2L, 3L, 4L, 5L);
+    }
+
+    private static void deleteRawEvents(Stack stack) throws Exception {
+        String raw = stack.namespace() + ".raw.events";
+        try (Admin admin = stack.admin()) {
+            admin.deleteTopics(List.of(raw)).all().get();
+        }
+        await().atMost(EngineFixture.TIMEOUT).until(() -> !stack.topics().contains(raw));
     }
 
     private static RecoveryReport recoverWithSecret(Stack stack, boolean isDryRun) throws SQLException {

@@ -69,17 +69,20 @@ final class ComparisonStart {
 
     /**
      * Returns the time after which Kafka has lost no record, so that a later row without one was never published. Empty
-     * if Kafka may have lost a topic, or the end of one, in which case the slot would be ahead of the position.
+     * if Kafka may have lost the position, or its latest version, in which case the slot would be ahead of it.
      */
     Optional<Instant> lastLostRecord(Instant now) {
         boolean isSlotLost = assessment.facts().slot().isEmpty()
                 || !assessment.sourceProblems().isEmpty();
-        Instant keptSince = Stream.concat(scanner.completeSince(now).stream(), horizon.map(Horizon::time).stream())
-                .max(Comparator.naturalOrder())
-                .orElse(Instant.EPOCH);
+        // A topic that a recovery has filled looks whole, but lacks the events that the recovery has withheld.
+        Instant keptSince = followsEarlierTopic()
+                ? Instant.MAX
+                : Stream.concat(scanner.completeSince(now).stream(), horizon.map(Horizon::time).stream())
+                        .max(Comparator.naturalOrder())
+                        .orElse(Instant.EPOCH);
         return assessment
                 .lastPosition()
-                .filter(any -> !assessment.topicsMayBeRecreated() && (isSlotLost || assessment.isResumable()))
+                .filter(any -> isSlotLost || assessment.isResumable())
                 .map(last -> Instant.ofEpochMilli(last.history().readUpToMs()))
                 .map(readUpTo -> readUpTo.isBefore(keptSince) ? readUpTo : keptSince);
     }

@@ -158,7 +158,7 @@ public final class GapRecovery {
     }
 
     private RecoveryReport dryRun(PreflightResult assessment) throws SQLException {
-        warnOfUnreadMessages(assessment);
+        boolean isReadable = warnOfUnreadMessages(assessment);
         try (TableTopicComparison comparison = TableTopicComparison.open(connections, preflight)) {
             RawTopicScanner scanner = new RawTopicScanner(config, comparison, progress).scan(assessment.resourceIds());
             comparison.compare(Optional.empty(), comparisonStart(assessment, scanner));
@@ -166,7 +166,7 @@ public final class GapRecovery {
                             assessment,
                             scanner,
                             assessment.facts().flushLsn(),
-                            summarize(assessment, scanner, comparison))
+                            summarize(assessment, scanner, comparison, isReadable))
                     .report();
         }
     }
@@ -179,13 +179,20 @@ public final class GapRecovery {
             RawTopicScanner scanner = new RawTopicScanner(config, comparison, progress).scan(assessment.resourceIds());
             // It may refuse, so it comes before the slot is moved.
             Optional<Instant> since = comparisonStart(assessment, scanner);
+            boolean keepsSlot = canKeepSlot(unread);
             long startLsn;
-            try (RecreatedSlot slot = moveSlot(assessment, lease, unread.isPresent())) {
+            RecoveryReport.ComparisonSummary compared;
+            try (RecreatedSlot snapshot = takeSnapshot(assessment, lease, keepsSlot)) {
                 progress.accept("comparing the tables with the raw topics");
-                comparison.compare(Optional.of(slot), since);
-                startLsn = slot.startLsn();
+                comparison.compare(Optional.of(snapshot), since);
+                // Until it is advanced, the slot tells which rows no engine has read.
+                compared = summarize(assessment, scanner, comparison, keepsSlot);
+                if (keepsSlot) {
+                    lease.verifyHeld();
+                    snapshot.advance(connections, config.slot());
+                }
+                startLsn = snapshot.startLsn();
             }
-            RecoveryReport.ComparisonSummary compared = summarize(assessment, scanner, comparison);
             progress.accept("publishing %s and %s"
                     .formatted(
                             Plural.of(compared.events().missing(), "missing event"),
@@ -228,8 +235,12 @@ public final class GapRecovery {
             scanner.scan(assessment.resourceIds());
             new ComparisonStart(config, assessment, scanner, warnings::add).remember(clock.instant());
         }
-        try (RecreatedSlot slot = moveSlot(assessment, lease, unread.isPresent())) {
-            return buildResult(assessment, scanner, slot.startLsn(), null);
+        boolean keepsSlot = canKeepSlot(unread);
+        try (RecreatedSlot snapshot = takeSnapshot(assessment, lease, keepsSlot)) {
+            if (keepsSlot) {
+                snapshot.advance(connections, config.slot());
+            }
+            return buildResult(assessment, scanner, snapshot.startLsn(), null);
         }
     }
 
@@ -266,11 +277,18 @@ public final class GapRecovery {
 
     /** Also takes the scrubbed events out of the missing ones. */
     private RecoveryReport.ComparisonSummary summarize(
-            PreflightResult assessment, RawTopicScanner scanner, TableTopicComparison comparison) throws SQLException {
+            PreflightResult assessment,
+            RawTopicScanner scanner,
+            TableTopicComparison comparison,
+            boolean isSlotReadable)
+            throws SQLException {
         ScrubbedEvents withheld = ScrubbedEvents.withhold(
                 comparison.missing(),
                 config.redact().with(source.declareSecrets(List.of())).erased(),
-                new ComparisonStart(config, assessment, scanner, warning -> {}).lastLostRecord(clock.instant()));
+                new ComparisonStart(config, assessment, scanner, warning -> {}).lastLostRecord(clock.instant()),
+                Optional.of(backlog).filter(any -> isSlotReadable),
+                request.dryRun());
+        withheld.note(preflight.tables()).ifPresent(warnings::add);
         long ambiguous = comparison.countMissingWithPublishedId();
         if (ambiguous > 0) {
             warnings.add(("the id of a published record is also that of %s. Each counts as a new event."
@@ -311,21 +329,28 @@ public final class GapRecovery {
         }
     }
 
-    /** The counts of rows do not show these events. A dry run leaves alone a backend that still holds the slot. */
-    private void warnOfUnreadMessages(PreflightResult assessment) throws SQLException {
+    /**
+     * The counts of rows do not show these events. A dry run leaves alone a backend that still holds the slot.
+     *
+     * @return whether the slot could be read
+     */
+    private boolean warnOfUnreadMessages(PreflightResult assessment) throws SQLException {
         try {
-            long unread = countUnreadMessages(assessment).orElse(0);
+            OptionalLong counted = countUnreadMessages(assessment);
+            long unread = counted.orElse(0);
             if (unread > 0) {
                 warnings.add(
                         "the slot holds the only copy of up to %s of emit(). Run an engine until it has caught up, and keep the slot until then"
                                 .formatted(Plural.of(unread, "event")));
             }
+            return counted.isPresent();
         } catch (SQLException e) {
             if (!CommitProbe.SLOT_IN_USE.equals(e.getSQLState())) {
                 throw e;
             }
             warnings.add(
                     "the slot is still in use, so its unread events of emit() were not counted: " + e.getMessage());
+            return false;
         }
     }
 
@@ -342,9 +367,17 @@ public final class GapRecovery {
         }
     }
 
-    /** Makes the slot start at a new snapshot. Refuses, with the slot unchanged, if that would skip an event of {@code emit}. */
-    private RecreatedSlot moveSlot(PreflightResult assessment, SlotLease lease, boolean readable) throws SQLException {
-        if (!readable || !RecreatedSlot.isReusable(connections, config.slot())) {
+    private boolean canKeepSlot(OptionalLong unread) throws SQLException {
+        return unread.isPresent() && RecreatedSlot.isReusable(connections, config.slot());
+    }
+
+    /**
+     * Replaces the slot, or else takes a snapshot to which the caller must advance it. Refuses, with the slot unchanged, if
+     * that would skip an event of {@code emit}.
+     */
+    private RecreatedSlot takeSnapshot(PreflightResult assessment, SlotLease lease, boolean keepsSlot)
+            throws SQLException {
+        if (!keepsSlot) {
             warnings.add(
                     "the slot was missing or unusable: any WAL-only events of emit() that committed in the gap are lost");
             blockEngineStarts(lease);
@@ -354,7 +387,6 @@ public final class GapRecovery {
         try {
             refuseUnreadMessages(assessment, backlog.countEvents(connections, snapshot.startLsn()));
             blockEngineStarts(lease);
-            snapshot.advance(connections, config.slot());
             return snapshot;
         } catch (SQLException | RuntimeException e) {
             snapshot.close();

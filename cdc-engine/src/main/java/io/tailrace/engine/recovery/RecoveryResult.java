@@ -6,7 +6,6 @@ import io.tailrace.contract.Plural;
 import io.tailrace.contract.name.OperationsKey;
 import io.tailrace.engine.position.WalPosition;
 import io.tailrace.engine.preflight.PreflightResult;
-import io.tailrace.engine.source.ScrubbedEvents;
 import io.tailrace.postgres.format.Lsn;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
@@ -118,7 +117,6 @@ record RecoveryResult(
         RecoveryReport.ComparisonSummary comparison = compared;
         if (comparison != null) {
             addDeletedRowNotes(comparison, notes);
-            addWithheldNote(comparison.withheld(), notes);
             if (comparison.events().older() > 0) {
                 notes.add(
                         ("skipped: %s without a record, older than the raw topic's retained records. Such events were probably "
@@ -160,23 +158,6 @@ record RecoveryResult(
                             .formatted(epoch(), epochBefore));
         }
         return List.copyOf(notes);
-    }
-
-    private static void addWithheldNote(ScrubbedEvents withheld, List<String> notes) {
-        if (withheld.count() == 0) {
-            return;
-        }
-        String note =
-                ("withheld: %s without a record, whose secrets were erased from the outbox after their delivery or"
-                                + " discard. To send such an event again, insert it again with its secrets. The first ids are %s")
-                        .formatted(Plural.of(withheld.count(), "event"), withheld.firstIds());
-        notes.add(
-                withheld.unmarked() == 0
-                        ? note
-                        : note
-                                + (". For %d of them, the only sign is a null secret in a row from before the upgrade. If"
-                                                + " your application wrote that null, the event may not have been delivered")
-                                        .formatted(withheld.unmarked()));
     }
 
     /** Warns that rows deleted before they were captured can be neither published nor counted. */

@@ -1,5 +1,6 @@
 package io.tailrace.engine.source;
 
+import io.tailrace.contract.Plural;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.redact.SecretPaths;
 import io.tailrace.contract.redact.Secrets;
@@ -19,17 +20,27 @@ import java.util.UUID;
 /**
  * The missing events that a recovery withholds, because their rows have lost their secrets.
  *
- * @param unmarked how many of them have no {@link ScrubMark}, but are old enough to lack one, and have a null secret
- * @param firstIds the ids of the first few, those without a mark first
+ * @param inDoubt how many of them have no {@link ScrubMark}, but a null secret that an earlier release can have left
+ * @param ids the first few, those in doubt first; after a dry run, at least all that are in doubt
  */
-public record ScrubbedEvents(long count, long unmarked, List<UUID> firstIds) {
+public record ScrubbedEvents(long count, long inDoubt, List<UUID> ids) {
 
-    private static final int MAX_IDS = 10;
+    private static final int FIRST_IDS = 10;
 
     /** Each row may hold a payload of a megabyte. */
     private static final int FETCH_SIZE = 64;
 
-    private static final int DELETE_SIZE = 10_000;
+    private static final int BATCH_SIZE = 10_000;
+
+    private static final String WITHHELD =
+            "withheld: %s without a record, whose secrets were erased from the outbox after their delivery or"
+                    + " discard. To send such an event again, insert it again with its secrets. The first ids are %s";
+
+    private static final String IN_DOUBT =
+            ". For %d of them, the only sign is a null secret in a row from before the upgrade. If your application wrote"
+                    + " that null, the event may not have been delivered. A dry run with -o json lists these events under"
+                    + " idsInDoubt. To publish them all as they are, run this statement, and then the same recovery again:"
+                    + " UPDATE %s SET until = '-infinity'";
 
     /** Reads a payload only where the row may lack its mark. */
     private static final String CANDIDATES = """
@@ -41,50 +52,90 @@ public record ScrubbedEvents(long count, long unmarked, List<UUID> firstIds) {
              WHERE l.reached AND (is_old OR strpos(t.headers::text, ?) > 0)""";
 
     /**
-     * Takes the scrubbed events out of a comparison's missing ones.
+     * Takes the scrubbed events out of a comparison's missing ones. A row without a mark was not scrubbed if it was never
+     * published, or if a subscription has yet to finish it.
      *
-     * @param publishedBefore a missing row that was inserted later was never published, and so never scrubbed
+     * @param publishedBefore a missing row that was inserted later was never published
+     * @param unread the slot, if it can be read and has not been moved yet
      */
-    public static ScrubbedEvents withhold(MissingRows missing, Secrets secrets, Optional<Instant> publishedBefore)
+    public static ScrubbedEvents withhold(
+            MissingRows missing,
+            Secrets secrets,
+            Optional<Instant> publishedBefore,
+            Optional<SlotBacklog> unread,
+            boolean isDryRun)
+            throws SQLException {
+        Connection connection = missing.connection();
+        findCandidates(
+                missing,
+                secrets,
+                secrets.isEmpty()
+                        ? "-infinity"
+                        : publishedBefore.map(Instant::toString).orElse("infinity"));
+        if (Sql.isTrue(connection, "SELECT bool_or(in_doubt) IS TRUE FROM tailrace_withheld")) {
+            Sql.run(
+                    connection,
+                    "DELETE FROM tailrace_withheld WHERE in_doubt AND id IN (SELECT d.event_id FROM %s d WHERE %s)"
+                            .formatted(missing.tables().qualified(TableNames.DELIVERY), ScrubMark.KEEPS_SECRETS));
+            if (unread.isPresent()) {
+                unread.get().deleteUnread(connection, "tailrace_withheld", "in_doubt");
+            }
+        }
+        long count = Sql.run(
+                connection,
+                "DELETE FROM tailrace_lacking_event l USING tailrace_withheld w WHERE l.ctid = w.candidate");
+        long inDoubt =
+                Sql.one(connection, "SELECT count(*) FROM tailrace_withheld WHERE in_doubt", row -> row.getLong(1));
+        return new ScrubbedEvents(
+                count,
+                inDoubt,
+                Sql.list(
+                        connection,
+                        "SELECT id FROM tailrace_withheld ORDER BY in_doubt DESC, id LIMIT ?",
+                        row -> row.getObject(1, UUID.class),
+                        Math.max(FIRST_IDS, isDryRun ? inDoubt : 0)));
+    }
+
+    /** Is complete only after a dry run, because a recovery must not run out of memory. */
+    public List<UUID> idsInDoubt() {
+        return ids.stream().limit(inDoubt).toList();
+    }
+
+    /** Returns the note for the operator; empty if no event was withheld. */
+    public Optional<String> note(TableNames tables) {
+        String withheld = WITHHELD.formatted(
+                Plural.of(count, "event"), ids.stream().limit(FIRST_IDS).toList());
+        String doubt = inDoubt == 0 ? "" : IN_DOUBT.formatted(inDoubt, tables.qualified("unmarked_scrubs"));
+        return count == 0 ? Optional.empty() : Optional.of(withheld + doubt);
+    }
+
+    private record Candidate(String location, UUID id, boolean isInDoubt) {}
+
+    private static void findCandidates(MissingRows missing, Secrets secrets, String insertedBefore)
             throws SQLException {
         Connection connection = missing.connection();
         TableNames tables = missing.tables();
+        Sql.run(connection, "CREATE TEMPORARY TABLE tailrace_withheld (candidate tid, id uuid, in_doubt boolean)");
         String sql =
                 CANDIDATES.formatted(tables.qualified(tables.outbox()), ScrubMark.unmarkedUntil(connection, tables));
-        long count = 0;
-        long unmarked = 0;
-        List<UUID> markedIds = new ArrayList<>();
-        List<UUID> unmarkedIds = new ArrayList<>();
-        List<String> found = new ArrayList<>();
+        List<Candidate> found = new ArrayList<>();
         try (PreparedStatement statement = connection.prepareStatement(sql)) {
-            statement.setString(
-                    1,
-                    secrets.isEmpty()
-                            ? "-infinity"
-                            : publishedBefore.map(Instant::toString).orElse("infinity"));
+            statement.setString(1, insertedBefore);
             statement.setString(2, SecretPaths.SCRUBBED_HEADER);
             statement.setFetchSize(FETCH_SIZE);
             ResultSet row = statement.executeQuery();
             while (row.next()) {
                 boolean isMarked = ScrubMark.isIn(row.getString("headers"));
                 if (isMarked || (row.getBoolean("is_old") && hasNullSecret(row, secrets))) {
-                    count++;
-                    unmarked += isMarked ? 0 : 1;
-                    List<UUID> ids = isMarked ? markedIds : unmarkedIds;
-                    if (ids.size() < MAX_IDS) {
-                        ids.add(row.getObject("id", UUID.class));
-                    }
-                    found.add(row.getString("candidate"));
-                    if (found.size() == DELETE_SIZE) {
-                        delete(connection, found);
+                    found.add(new Candidate(row.getString("candidate"), row.getObject("id", UUID.class), !isMarked));
+                    if (found.size() == BATCH_SIZE) {
+                        flush(connection, found);
                     }
                 }
             }
         }
-        delete(connection, found);
-        unmarkedIds.addAll(markedIds);
-        return new ScrubbedEvents(
-                count, unmarked, unmarkedIds.stream().limit(MAX_IDS).toList());
+        flush(connection, found);
+        Sql.run(connection, "ANALYZE tailrace_withheld");
     }
 
     private static boolean hasNullSecret(ResultSet row, Secrets secrets) throws SQLException {
@@ -95,11 +146,13 @@ public record ScrubbedEvents(long count, long unmarked, List<UUID> firstIds) {
                 row.getString("headers"));
     }
 
-    private static void delete(Connection connection, List<String> candidates) throws SQLException {
+    private static void flush(Connection connection, List<Candidate> found) throws SQLException {
         Sql.run(
                 connection,
-                "DELETE FROM tailrace_lacking_event WHERE ctid = ANY (?::tid[])",
-                Sql.array(connection, "text", candidates, each -> each));
-        candidates.clear();
+                "INSERT INTO tailrace_withheld SELECT * FROM unnest(?::tid[], ?::uuid[], ?::boolean[])",
+                Sql.array(connection, "text", found, Candidate::location),
+                Sql.array(connection, "uuid", found, Candidate::id),
+                Sql.array(connection, "boolean", found, Candidate::isInDoubt));
+        found.clear();
     }
 }

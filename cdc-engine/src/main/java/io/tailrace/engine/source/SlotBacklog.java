@@ -26,6 +26,9 @@ public record SlotBacklog(String slot, String publication) {
 
     private static final String IS_EVENT = "prefix = 'tailrace.outbox' || chr(92) || '000'";
 
+    /** The first column of a row is its id. */
+    private static final String ID = "substring(head FROM '[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}')::uuid";
+
     /** Uses the same upper bound for the size of a record as {@code emit}. */
     private static final String COUNT_LARGER = CHANGES + """
             SELECT count(*) FROM change
@@ -38,7 +41,7 @@ public record SlotBacklog(String slot, String publication) {
     private static final String LAST_PUBLISHED = CHANGES + """
             , located AS (
                 SELECT ord, lsn, xid, row_number() OVER (PARTITION BY xid, lsn ORDER BY ord) - 1 AS lsn_index,
-                       CASE WHEN type = 'I' OR %s THEN substring(head FROM '[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}')::uuid END AS id
+                       CASE WHEN type = 'I' OR %s THEN %s END AS id
                   FROM change WHERE type = 'I' OR starts_with(prefix, 'tailrace.')),
             latest AS (
                 SELECT l.* FROM (SELECT *, row_number() OVER (PARTITION BY xid, id ORDER BY ord) AS nth FROM located) l
@@ -47,7 +50,7 @@ public record SlotBacklog(String slot, String publication) {
                  WHERE nth <= records ORDER BY ord DESC LIMIT 1)
             SELECT coalesce((SELECT max(c.lsn) FROM change c WHERE c.type = 'C' AND c.ord < l.ord), ?::pg_lsn)::text, xid, lsn::text, lsn_index
               FROM latest l
-            """.formatted(IS_EVENT);
+            """.formatted(IS_EVENT, ID);
 
     /** Decoding stops at the end of the flushed WAL. */
     public static final long END_OF_WAL = Long.MAX_VALUE;
@@ -63,6 +66,12 @@ public record SlotBacklog(String slot, String publication) {
                     Lsn.format(upToLsn),
                     publication);
         }
+    }
+
+    /** Deletes from a temporary table the rows that meet a condition, and whose {@code id} the slot still holds an insert of. */
+    void deleteUnread(Connection sql, String table, String condition) throws SQLException {
+        String delete = "DELETE FROM %s WHERE %s AND id IN (SELECT %s FROM change WHERE type = 'I')";
+        Sql.run(sql, CHANGES + delete.formatted(table, condition, ID), slot, Lsn.format(END_OF_WAL), publication);
     }
 
     long countEventsLargerThan(Connection sql, int recordBytes) throws SQLException {

@@ -4,6 +4,7 @@ import io.tailrace.broker.subscription.CatchUp;
 import io.tailrace.broker.subscription.Enrollment;
 import io.tailrace.broker.subscription.Enrollments;
 import io.tailrace.broker.topic.RecordedSubscriptions;
+import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.RowName;
 import io.tailrace.contract.route.RoutePattern;
@@ -18,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -26,18 +28,22 @@ import java.util.stream.Stream;
  *
  * @param unenrolled the patterns of the subscriptions that the routers do not address: those that have not started, that
  *     an earlier release runs, or that Kafka has lost
+ * @param fromLatest the subscriptions that are known to skip received history. Their settings of today decide that, and
+ *     not their enrollments, which keep how they began.
  */
-record Takers(Map<String, Enrollment> enrolled, Map<String, Set<String>> unenrolled) {
+record Takers(Map<String, Enrollment> enrolled, Map<String, Set<String>> unenrolled, Set<String> fromLatest) {
 
-    static final Takers NONE = new Takers(Map.of(), Map.of());
+    static final Takers NONE = new Takers(Map.of(), Map.of(), Set.of());
 
     /** Reads Kafka before the database, so that no transaction is open while a broker is slow. */
     static Takers read(TailraceConfig config, Connection connection) throws SQLException {
         Map<String, Enrollment> enrolled = new Enrollments(config).read();
         Map<String, Set<String>> others = new HashMap<>();
-        Stream.concat(config.subscriptions().stream(), new RecordedSubscriptions(config).read().values().stream())
-                .forEach(each -> others.computeIfAbsent(each.name(), any -> new HashSet<>())
-                        .addAll(each.events()));
+        List<SubscriptionConfig> known = Stream.concat(
+                        config.subscriptions().stream(), new RecordedSubscriptions(config).read().values().stream())
+                .toList();
+        known.forEach(each ->
+                others.computeIfAbsent(each.name(), any -> new HashSet<>()).addAll(each.events()));
         SubscriptionStartTable starts =
                 new SubscriptionStartTable(connection, config.source().tables());
         if (starts.isReadable()) {
@@ -46,7 +52,12 @@ record Takers(Map<String, Enrollment> enrolled, Map<String, Set<String>> unenrol
                             .add(each.pattern()));
         }
         others.keySet().removeAll(enrolled.keySet());
-        return new Takers(enrolled, others);
+        Set<String> fromLatest =
+                known.stream().map(SubscriptionConfig::name).collect(Collectors.toCollection(HashSet::new));
+        known.stream()
+                .filter(each -> each.from() != SubscriptionConfig.From.LATEST)
+                .forEach(each -> fromLatest.remove(each.name()));
+        return new Takers(enrolled, others, fromLatest);
     }
 
     /** Returns the names of the subscriptions that have, or will get, an inbox row for the event. */
@@ -77,9 +88,8 @@ record Takers(Map<String, Enrollment> enrolled, Map<String, Set<String>> unenrol
         return enrolled.entrySet().stream()
                 .filter(each -> event.addresses().contains(each.getValue().address())
                         || event.addresses().contains(each.getKey()))
-                .filter(each -> !event.isHistory()
-                        || each.getValue().spans().values().stream().anyMatch(Enrollment.Span::fromEarliest))
                 .map(Map.Entry::getKey)
+                .filter(name -> !event.isHistory() || !fromLatest.contains(name))
                 .toList();
     }
 }

@@ -20,7 +20,8 @@ class TakersTest {
                     "invoicing", enrollment("billing", true, Optional.empty()),
                     "mailing", enrollment("mailing", false, Optional.of(CatchUp.Origin.NONE)),
                     "search", enrollment("search", true, Optional.of(CatchUp.Origin.RAW))),
-            Map.of("stock", Set.of("stock.*")));
+            Map.of("stock", Set.of("stock.*")),
+            Set.of("mailing"));
 
     @Test
     void renamedSubscriptionOwesItsEventsAndAForgottenOneDoesNot() {
@@ -37,6 +38,14 @@ class TakersTest {
     void subscriptionFromLatestOwesNoReceivedHistory() {
         assertThat(owing("other.thing", false, "billing", "mailing")).containsExactly("invoicing", "mailing");
         assertThat(owing("other.thing", true, "billing", "mailing")).containsExactly("invoicing");
+    }
+
+    @Test
+    void subscriptionThatBeganFromLatestOwesHistoryUnlessItStillSaysSo() {
+        Takers changed = new Takers(takers.enrolled(), Map.of(), Set.of());
+
+        assertThat(changed.owing("other.thing", new Delivery(1, List.of("mailing"), true)))
+                .containsExactly("mailing");
     }
 
     private Set<String> owing(String name, boolean isHistory, String... addresses) {

@@ -57,7 +57,8 @@ final class CommandReconciler {
 
     Reconciliation.Counts run() {
         UnfinishedRows rows = UnfinishedRows.read(database, findQuery());
-        Reconciliation.Counts counts = new Reconciliation.Counts(Topics.COMMANDS, rows.pending(), rows.dead(), 0, 0, 0);
+        Reconciliation.Counts counts =
+                new Reconciliation.Counts(Topics.COMMANDS, rows.pending(), rows.dead(), 0, 0, 0, 0);
         if (dryRun) {
             return counts;
         }

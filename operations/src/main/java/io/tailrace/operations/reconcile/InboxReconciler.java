@@ -22,6 +22,7 @@ import io.tailrace.operations.subscription.RawEventScan;
 import io.tailrace.operations.subscription.RawEventScan.Event;
 import io.tailrace.operations.subscription.RedeliveryWriter;
 import io.tailrace.postgres.Sql;
+import io.tailrace.postgres.outbox.ScrubMark;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -62,6 +63,22 @@ final class InboxReconciler {
                 WHERE subscription = ? AND event_id = ANY (?) AND status IN ('PENDING', 'DEAD') FOR UPDATE SKIP LOCKED)
             RETURNING ${columns}""";
 
+    /**
+     * A rerun's row had been completed before. As after a cancellation, the router is told, in case later events of the key
+     * wait there. Skips a row that is running or has changed.
+     */
+    private static final String END_SCRUBBED = """
+            WITH ended AS (
+                UPDATE ${inbox} d SET status = CASE WHEN rerun IS NULL THEN 'CANCELLED' ELSE 'COMPLETED' END,
+                    last_error = CASE WHEN rerun IS NULL THEN 'the event was scrubbed, and Kafka no longer has it' END,
+                    completed_at = clock_timestamp(), turn = turn + 1, not_before = NULL, hold = NULL, halts = false,
+                    claim_token = NULL, claimed_until = NULL
+                WHERE (d.subscription, d.event_id) IN (SELECT subscription, event_id FROM ${inbox}
+                    WHERE subscription = ? AND event_id = ? AND turn = ? AND status IN ('PENDING', 'DEAD')
+                        AND (claimed_until > clock_timestamp()) IS NOT TRUE FOR UPDATE SKIP LOCKED)
+                RETURNING d AS event)
+            SELECT true, ${schema.emit_event_due}(event, (event).turn) FROM ended""";
+
     /** The ids without an inbox row, and whether the outbox has them. */
     private static final String FIND_UNHANDLED = """
             SELECT e.id, EXISTS (SELECT FROM %s o WHERE o.id = e.id) FROM unnest(?::uuid[]) AS e (id)
@@ -86,6 +103,7 @@ final class InboxReconciler {
     private long unhandled;
     private long notInOutbox;
     private long unreadable;
+    private long scrubbed;
 
     InboxReconciler(TailraceConfig config, SubscriptionConfig subscription, boolean dryRun) {
         this.config = config;
@@ -109,7 +127,8 @@ final class InboxReconciler {
                     sendUnhandled(connection, window.get(), writer);
                 }
             }
-            return new Reconciliation.Counts(subscription.name(), pending, dead, unhandled, notInOutbox, unreadable);
+            return new Reconciliation.Counts(
+                    subscription.name(), pending, dead, unhandled, notInOutbox, unreadable, scrubbed);
         });
     }
 
@@ -140,10 +159,17 @@ final class InboxReconciler {
             for (List<UUID> batch : UnfinishedRows.batches(ids, BATCH_ROWS)) {
                 List<InboxRow> rows = query(connection, SELECT.formatted(InboxRow.COLUMNS, inbox), batch);
                 List<Optional<StoredEvent>> events = loader.load(connection, rows);
+                List<UUID> marked = Sql.list(
+                        connection,
+                        ScrubMark.selectMarked(tables),
+                        found -> found.getObject(1, UUID.class),
+                        Sql.array(connection, "uuid", rows, InboxRow::id));
                 Map<UUID, Optional<StoredEvent>> sendable = new HashMap<>();
                 for (int i = 0; i < rows.size(); i++) {
                     InboxRow row = rows.get(i);
-                    if (events.get(i).isPresent() || copies.maySendWithoutEvent(row)) {
+                    if (events.get(i).isEmpty() && marked.contains(row.id()) && copies.hasNoTrace(row)) {
+                        scrubbed += dryRun || end(connection, row) ? 1 : 0;
+                    } else if (events.get(i).isPresent() || copies.maySendWithoutEvent(row)) {
                         sendable.put(row.id(), events.get(i));
                         pending += row.isDead() ? 0 : 1;
                         dead += row.isDead() ? 1 : 0;
@@ -156,6 +182,12 @@ final class InboxReconciler {
                 }
             }
         }
+    }
+
+    /** Nothing can deliver the event any more, and its row would block its key. */
+    private boolean end(Connection connection, InboxRow row) throws SQLException {
+        return Sql.isTrue(
+                connection, NamedSql.of(tables).fill(END_SCRUBBED), subscription.name(), row.id(), row.revision());
     }
 
     private void raiseAndSend(Connection connection, Map<UUID, Optional<StoredEvent>> events, RedeliveryWriter writer)

@@ -33,8 +33,16 @@ public final class Reconciliation {
      * @param unhandled events that had no inbox row, and were sent
      * @param notInOutbox events that neither inbox nor outbox has: lost by the database, or written by {@code emit}
      * @param unreadable events that were left as they are, because their payload was not found or violates its contract
+     * @param scrubbed rows that were ended, because their events have lost their secrets, and Kafka no longer has them
      */
-    public record Counts(String channel, long pending, long dead, long unhandled, long notInOutbox, long unreadable) {}
+    public record Counts(
+            String channel,
+            long pending,
+            long dead,
+            long unhandled,
+            long notInOutbox,
+            long unreadable,
+            long scrubbed) {}
 
     private final TailraceConfig config;
     private final Clock clock;

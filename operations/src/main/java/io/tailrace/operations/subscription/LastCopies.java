@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.common.TopicPartition;
@@ -27,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps a repair from replacing the last copy of a subscription's event. An event that {@link InboxEventLoader} does not
- * find may still wait in the router, or be in a dead letter. Reads Kafka once, and only if a dead row lacks its event. Use
+ * find may still wait in the router, or be in a dead letter. Reads Kafka once, and only if a row lacks its event. Use
  * one instance for one pass. Not thread-safe.
  */
 public final class LastCopies {
@@ -38,6 +39,7 @@ public final class LastCopies {
     private final TailraceConfig config;
     private final String subscription;
     private @Nullable Set<String> heldIds;
+    private @Nullable Set<String> knownIds;
 
     public LastCopies(TailraceConfig config, String subscription) {
         this.config = config;
@@ -53,16 +55,34 @@ public final class LastCopies {
             return false;
         }
         if (heldIds == null) {
-            heldIds = readHeldIds();
+            // The lane's entry for a row that stops its key has no payload.
+            heldIds = readHeldIds(stored -> stored.prefix().state() != RowState.STOPPED);
         }
         return !heldIds.contains(row.id().toString());
+    }
+
+    /** Whether neither the router, nor a dead letter, nor an unread redelivery has anything of the row. */
+    public boolean hasNoTrace(InboxRow row) {
+        if (knownIds == null) {
+            try (Admin admin = KafkaClients.admin(config.kafka())) {
+                // Redeliveries come from the router and return to it, so they too are read last, from earlier offsets.
+                GroupProgress executors = GroupProgress.read(
+                        admin,
+                        config.namespace()
+                                .executorGroup(subscription, config.source().name()));
+                Set<String> ids = readHeldIds(stored -> true);
+                addUnread(admin, executors, config.topicNames().redelivery(subscription), ids);
+                knownIds = ids;
+            }
+        }
+        return !knownIds.contains(row.id().toString());
     }
 
     /**
      * An event enters and leaves the dead letters and the lanes only with a record of the retry topic. So one that moves
      * meanwhile is met beyond the router's offsets, provided that those are read first and that topic last.
      */
-    private Set<String> readHeldIds() {
+    private Set<String> readHeldIds(Predicate<StoredRow> counts) {
         Set<String> ids = new HashSet<>();
         String deadLetters = config.topicNames().deadLetters(subscription);
         String changelog = StoredRowPrefix.changelog(config.namespace());
@@ -74,19 +94,18 @@ public final class LastCopies {
                 ids.addAll(new DeadLetterReader(config, subscription).rowIds());
             }
             if (existing.contains(changelog)) {
-                addWaiting(changelog, ids);
+                addWaiting(changelog, counts, ids);
             }
-            addUnread(admin, router, ids);
+            addUnread(admin, router, config.topicNames().retry(subscription), ids);
         }
         return ids;
     }
 
-    /** The lane's entry for a row that stops its key has no payload. */
-    private void addWaiting(String changelog, Set<String> ids) {
+    private void addWaiting(String changelog, Predicate<StoredRow> counts, Set<String> ids) {
         LaneView<Optional<String>> lanes = new LaneView<>(
                 (lane, place) -> lane.channel().equals(subscription),
                 record -> Optional.of(StoredValues.changelogValue(record, StoredRow::read))
-                        .filter(row -> row.prefix().state() != RowState.STOPPED)
+                        .filter(counts)
                         .flatMap(row -> row.record().headers().text(HeaderName.CE_ID)),
                 Integer.MAX_VALUE);
         new CompactedTopicReader(config.kafka(), changelog).scan(partition -> true, READ_TIMEOUT, lanes::apply);
@@ -94,13 +113,12 @@ public final class LastCopies {
     }
 
     /** Reads up to the high watermarks, because a replay's tombstone can become visible before the replay. */
-    private void addUnread(Admin admin, GroupProgress router, Set<String> ids) {
+    private void addUnread(Admin admin, GroupProgress reader, String topic, Set<String> ids) {
         try (TopicScanner scanner = new TopicScanner(config.kafka(), Map.of())) {
-            List<TopicPartition> partitions =
-                    scanner.partitionsIfAny(config.topicNames().retry(subscription));
+            List<TopicPartition> partitions = scanner.partitionsIfAny(topic);
             if (!partitions.isEmpty()) {
                 scanner.read(
-                        router.only(partitions::contains).including(partitions).finishedUpTo(),
+                        reader.only(partitions::contains).including(partitions).finishedUpTo(),
                         AdminCalls.listOffsets(admin, partitions, OffsetSpec.latest()),
                         READ_TIMEOUT,
                         record -> KafkaHeaders.fromKafka(record.headers())

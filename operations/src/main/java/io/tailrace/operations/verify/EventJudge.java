@@ -212,6 +212,9 @@ final class EventJudge {
 
     /** The router has sent the event, and a destination lacks it. */
     private Outcome judgeAudited(Fact audit, Set<String> reached, Optional<Fact> raw, List<Fact> all) {
+        if (Fact.first(all, Kind.SCRUBBED).isPresent()) {
+            return scrubbed();
+        }
         List<String> lacking = audit.sentTo().stream()
                 .filter(topic -> !reached.contains(topic))
                 .toList();
@@ -278,6 +281,9 @@ final class EventJudge {
                     "inserted before %s, when %s took over from an earlier topic, and so not counted"
                             .formatted(horizon.orElseThrow().truncatedTo(ChronoUnit.SECONDS), rawTopic));
         }
+        if (Fact.first(all, Kind.SCRUBBED).isPresent()) {
+            return scrubbed();
+        }
         if (context.engineGap().isPresent()) {
             return Outcome.beforeEngine(CHANNEL, context.engineGap().get(), row.time());
         }
@@ -291,6 +297,14 @@ final class EventJudge {
                         Optional.of(UNDATED).filter(any -> row.committed() == Fact.UNDATED && !context.isFirstRound()))
                 .map(gap -> Outcome.unknown(CHANNEL, gap, row.time()))
                 .orElseGet(() -> Outcome.wrong(Finding.of(CHANNEL, row, Fault.NOT_CAPTURED, evidence, 0), 0));
+    }
+
+    /** A row is scrubbed only after its delivery or discard, and a recovery withholds it. */
+    private Outcome scrubbed() {
+        return Outcome.noted(
+                CHANNEL,
+                null,
+                "scrubbed after delivery or discard, no longer in %s, and so not counted".formatted(rawTopic));
     }
 
     /** A destination that no route names any more may have been deleted on purpose, after its consumers had finished. */

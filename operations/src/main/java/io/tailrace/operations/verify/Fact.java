@@ -91,6 +91,8 @@ record Fact(
         ROW,
         /** Like {@link #ROW}, for a command that was already completed. */
         COMPLETED_ROW,
+        /** Accompanies the {@link #ROW} of an event without a raw record, if the row was scrubbed. */
+        SCRUBBED,
         /** A pending or dead command or inbox row, which is judged whatever its age. */
         UNFINISHED,
         /** A record of a raw topic, with its {@link Content}. */

@@ -13,6 +13,7 @@ import io.tailrace.contract.redact.Secrets;
 import io.tailrace.operations.StoredSecrets;
 import io.tailrace.operations.verify.Fact.Content;
 import io.tailrace.postgres.outbox.OutboxReader;
+import io.tailrace.postgres.outbox.ScrubMark;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.HashMap;
@@ -46,11 +47,12 @@ final class SharedIds implements AutoCloseable {
     private static final String FIRST_ROW = """
             SELECT i.event_id, o.* FROM %1$s i,
                    LATERAL (SELECT r.event_name, r.event_version, r.ordering_key, r.tenant_id, r.payload, r.payload_binary,
-                                   coalesce(r.content_type, CASE WHEN r.payload IS NOT NULL THEN 'application/json' END) AS content_type
+                                   coalesce(r.content_type, CASE WHEN r.payload IS NOT NULL THEN 'application/json' END) AS content_type,
+                                   %4$s AS is_marked
                               FROM %2$s r WHERE r.id = i.event_id AND r.event_name = i.event_name
                                AND r.ordering_key IS NOT DISTINCT FROM i.ordering_key AND %3$s <= i.created_at
                              ORDER BY %3$s LIMIT 1) o
-             WHERE i.subscription = ? AND i.event_id = ANY (?)
+             WHERE i.subscription = ? AND i.event_id = ANY (?) AND NOT o.is_marked
                AND coalesce(octet_length(o.payload::text), octet_length(o.payload_binary), 0) <= 65536""";
 
     private final TailraceConfig config;
@@ -114,7 +116,7 @@ final class SharedIds implements AutoCloseable {
         Map<UUID, Set<Content>> contents = new HashMap<>();
         String inbox = config.source().tables().qualified(TableNames.DELIVERY);
         for (List<UUID> batch : batches(ids, ROWS_PER_STATEMENT)) {
-            String sql = FIRST_ROW.formatted(inbox, tables.outbox(), tables.inserted());
+            String sql = FIRST_ROW.formatted(inbox, tables.outbox(), tables.inserted(), ScrubMark.IS_MARKED);
             tables
                     .queryByIds(sql, row -> Map.entry(row.getObject(1, UUID.class), eventOf(row)), batch, channel)
                     .stream()

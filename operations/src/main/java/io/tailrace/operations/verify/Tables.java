@@ -10,6 +10,7 @@ import io.tailrace.postgres.IndexPlans;
 import io.tailrace.postgres.Sql;
 import io.tailrace.postgres.StandbyNames;
 import io.tailrace.postgres.moved.MovedTableCheck;
+import io.tailrace.postgres.outbox.ScrubMark;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -223,6 +224,23 @@ final class Tables {
         List<Fact> rows = queryByIds(selectEvents() + "r.id = ANY (?)", row -> toFact(row, Topics.EVENTS, round), ids);
         rows.addAll(queryByIds(selectCommands() + "r.id = ANY (?)", row -> toFact(row, Topics.COMMANDS, round), ids));
         return rows;
+    }
+
+    /** Adds {@link Fact.Kind#SCRUBBED} where it applies. Nearly all events have a raw record, and are not looked up. */
+    void addScrubbed(Map<UUID, List<Fact>> byId) throws SQLException {
+        List<UUID> uncaptured = byId.values().stream()
+                .filter(facts -> facts.stream().noneMatch(Fact::isRaw))
+                .flatMap(facts -> Fact.select(facts, Fact.Kind.ROW).stream())
+                .filter(row -> row.channel().equals(Topics.EVENTS))
+                .map(Fact::id)
+                .distinct()
+                .toList();
+        String sql = ScrubMark.selectMarked(config.source().tables());
+        for (UUID id : queryByIds(sql, row -> row.getObject(1, UUID.class), uncaptured)) {
+            List<Fact> facts = new ArrayList<>(byId.getOrDefault(id, List.of()));
+            facts.add(Fact.of(id, Fact.Kind.SCRUBBED, Topics.EVENTS, "", 0));
+            byId.put(id, facts);
+        }
     }
 
     /** @param channel commands or a subscription */

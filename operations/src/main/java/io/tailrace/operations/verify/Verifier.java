@@ -311,6 +311,7 @@ public final class Verifier {
             try (SharedIds shared = new SharedIds(config, round, tables, progress)) {
                 round.drain(facts -> {
                     Map<UUID, List<Fact>> byId = facts.stream().collect(Collectors.groupingBy(Fact::id));
+                    tables.addScrubbed(byId);
                     judgeBatch(round, byId, StoredPayload.read(tables, facts), tables, context, shared)
                             .forEach((id, outcomes) ->
                                     tally.add(round, id, outcomes, accepted(byId.getOrDefault(id, List.of()))));

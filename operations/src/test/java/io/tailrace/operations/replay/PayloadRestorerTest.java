@@ -247,7 +247,8 @@ class PayloadRestorerTest {
                 "{\"n\": 2, \"card\": null}",
                 "{\"n\": \"three\"}",
                 "{\"n\": 4, \"card\": null}",
-                "{\"n\": 5}");
+                "{\"n\": 5}",
+                "{\"n\": 6, \"card\": null}");
         for (int n = 1; n <= payloads.size(); n++) {
             insertEvent(n, "payload", "'" + payloads.get(n - 1) + "'");
             ProducerRecord<byte[], byte[]> letter = billing.record("billing", id(n), "k", n, "omitted", "");
@@ -257,11 +258,17 @@ class PayloadRestorerTest {
                     letter.topic(), null, letter.key(), letter.value(), KafkaHeaders.toKafka(headers))));
         }
         stack.execute("UPDATE tailrace.outbox SET headers = %s WHERE id = '%s'".formatted(SCRUBBED, id(4)));
+        // An earlier release left no mark. It can have scrubbed an event before its rerun, but not before its first
+        // run.
+        stack.execute("INSERT INTO tailrace.unmarked_scrubs VALUES ('infinity')", """
+                INSERT INTO tailrace.delivery (subscription, event_id, status, rerun)
+                VALUES ('billing', '%s', 'DEAD', NULL), ('billing', '%s', 'DEAD', 1)""".formatted(id(2), id(6)));
 
         ActionReport report = deadLetters(subscribed).replay("billing", DeadLetterFilter.ALL, REQUEST);
 
         assertThat(text(report, 3)).startsWith("payload-omitted: the outbox row violates its contract");
         assertThat(text(report, 4)).startsWith("payload-omitted: the outbox row may have lost its secrets");
+        assertThat(text(report, 6)).startsWith("payload-omitted: the outbox row may have lost its secrets");
         assertThat(stack.reader().read(config.topicNames().retry("billing")))
                 .extracting(
                         record -> TopicReader.header(record, "ce_id"),

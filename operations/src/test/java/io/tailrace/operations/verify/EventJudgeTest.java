@@ -86,6 +86,8 @@ class EventJudgeTest {
         return List.of(
             event("older than the raw topic's retention", row()).afterRetentionOf(RAW_EVENTS).is("unknown"),
             event("inserted before the raw topic took over", row()).withRawTopicSince(IN_WINDOW).is("uncounted"),
+            event("scrubbed, and withheld by a recovery", row(), Facts.ofTable(Kind.SCRUBBED)).is("uncounted"),
+            event("the same, with its audit record", row(), Facts.ofTable(Kind.SCRUBBED), audit(SALES)).is("uncounted"),
             event("uncaptured, with an unknown insert time", row().undated()).is("unknown"),
             event("the same, is a suspect until the engine was awaited", row().undated()).inFirstRound().is("missing: not-captured"),
             event("uncaptured, if a topic cannot be read", row()).withUnreadableTopicOf(EVENTS).is("unknown"),

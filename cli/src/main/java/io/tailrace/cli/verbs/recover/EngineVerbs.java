@@ -227,6 +227,13 @@ public final class EngineVerbs extends Verb.Group {
         json.with("reasons", report.refusals());
         json.with("events", report.compared().map(EngineVerbs::eventCounts));
         json.with("commands", report.compared().map(EngineVerbs::commandCounts));
+        json.with(
+                "idsInDoubt",
+                report.compared()
+                        .filter(any -> report.request().dryRun())
+                        .map(each -> each.withheld().idsInDoubt().stream()
+                                .map(Object::toString)
+                                .toList()));
         json.with("publishedEvents", report.publishedEvents());
         json.with("publishedCommands", report.publishedCommands());
         json.with("publishedActs", report.publishedActions());

@@ -41,7 +41,8 @@ import picocli.CommandLine.Option;
             "  dead           their dead letters are written again",
             "  unhandled      events since --since that had no inbox row; sent",
             "  not in outbox  the same, but lost by the database or written by emit; not sent",
-            "  unreadable     events whose payload is not found or violates its contract; left as they are"
+            "  unreadable     events whose payload is not found or violates its contract; left as they are",
+            "  scrubbed       events that have lost their secrets and are gone from Kafka; their rows are ended"
         })
 public final class ReconcileVerb extends Verb.OnOneSource {
 
@@ -135,6 +136,7 @@ public final class ReconcileVerb extends Verb.OnOneSource {
                 .with("dead", counts.dead())
                 .with("unhandled", hasNumbers ? counts.unhandled() : null)
                 .with("notInOutbox", hasNumbers ? counts.notInOutbox() : null)
-                .with("unreadable", counts.unreadable());
+                .with("unreadable", counts.unreadable())
+                .with("scrubbed", counts.scrubbed());
     }
 }

@@ -46,8 +46,12 @@ final class JsonRedactor {
         private static final long serialVersionUID = 1L;
     }
 
-    /** A secret path and the number of its steps matched so far. */
-    private record PathCursor(SecretPath path, int matchedSteps) {
+    /**
+     * A secret path and the number of its steps matched so far.
+     *
+     * @param isExact whether each of those fields was spelled as in the path
+     */
+    private record PathCursor(SecretPath path, int matchedSteps, boolean isExact) {
 
         boolean isComplete() {
             return matchedSteps == path.steps().size();
@@ -57,8 +61,9 @@ final class JsonRedactor {
             return path.steps().get(matchedSteps);
         }
 
-        PathCursor advance() {
-            return new PathCursor(path, matchedSteps + 1);
+        PathCursor advance(String name) {
+            boolean differs = next() instanceof Field field && field.name() != null && !name.equals(field.name());
+            return new PathCursor(path, matchedSteps + 1, isExact && !differs);
         }
     }
 
@@ -67,7 +72,7 @@ final class JsonRedactor {
      *
      * @param ranges one bit for each byte of a secret value; two values are never adjacent
      * @param values the secret strings and numbers; incomplete if there are more than {@link SecretMask#MAX_VALUES}
-     * @param hasNull whether null stands where a secret could have been
+     * @param hasNull whether null stands where a secret could have been, under the exact names of its path
      */
     record Matches(BitSet ranges, Set<String> values, boolean hasNull) {}
 
@@ -75,7 +80,8 @@ final class JsonRedactor {
         requireUtf8(json);
         JsonRedactor redactor = new JsonRedactor(json);
         redactor.skipWhitespace();
-        redactor.scanValue(paths.stream().map(path -> new PathCursor(path, 0)).toList(), false);
+        redactor.scanValue(
+                paths.stream().map(path -> new PathCursor(path, 0, true)).toList(), false);
         redactor.skipWhitespace();
         require(redactor.position == json.length);
         return new Matches(redactor.secretRanges, redactor.values, redactor.hasNull);
@@ -139,7 +145,7 @@ final class JsonRedactor {
             case 't' -> skipLiteral("true");
             case 'f' -> skipLiteral("false");
             case 'n' -> {
-                hasNull |= !cursors.isEmpty();
+                hasNull |= !cursors.isEmpty() && cursors.stream().anyMatch(PathCursor::isExact);
                 skipLiteral("null");
             }
             default -> {
@@ -172,20 +178,20 @@ final class JsonRedactor {
         skipWhitespace();
         require(skip(':'));
         skipWhitespace();
-        return follow(cursors, step -> step instanceof Field field && field.matches(name));
+        return follow(cursors, name, step -> step instanceof Field field && field.matches(name));
     }
 
     private static List<PathCursor> enterElement(List<PathCursor> cursors, int index) {
-        return follow(cursors, step -> step instanceof Element element && element.matches(index));
+        return follow(cursors, "", step -> step instanceof Element element && element.matches(index));
     }
 
-    private static List<PathCursor> follow(List<PathCursor> cursors, Predicate<PathStep> matches) {
+    private static List<PathCursor> follow(List<PathCursor> cursors, String name, Predicate<PathStep> matches) {
         if (cursors.isEmpty()) {
             return cursors;
         }
         return cursors.stream()
                 .filter(cursor -> cursor.next() instanceof Contents || matches.test(cursor.next()))
-                .map(PathCursor::advance)
+                .map(cursor -> cursor.advance(name))
                 .toList();
     }
 

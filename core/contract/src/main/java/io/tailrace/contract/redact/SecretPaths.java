@@ -210,8 +210,8 @@ public final class SecretPaths {
     }
 
     /**
-     * Whether a row looks as scrubbing would leave it: with a null field or an empty header, or without its payload if
-     * that was not JSON.
+     * Whether a row looks as the scrubbing of an earlier release would leave it: with a null field or an empty header, or
+     * without its payload if that was not JSON. Those releases erased a field only under its exact name.
      */
     public boolean hasNullSecret(@Nullable Bytes payload, @Nullable String contentType, Headers headers) {
         for (Headers.Entry entry : headers.entries()) {

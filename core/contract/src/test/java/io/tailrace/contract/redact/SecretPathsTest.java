@@ -58,6 +58,15 @@ class SecretPathsTest {
     }
 
     @Test
+    void nullUnderAnotherSpellingIsNoSignOfAnEarlierRelease() {
+        SecretPaths paths = SecretPaths.of(List.of("myCard.number"));
+
+        assertThat(List.of("{'myCard':{'number':null}}", "{'my_card':{'number':null}}", "{'myCard':{'Number':null}}"))
+                .map(json -> paths.hasNullSecret(Bytes.utf8(quoted(json)), JSON, Headers.empty()))
+                .containsExactly(true, false, false);
+    }
+
+    @Test
     void recognizesWhatScrubbingLeaves() {
         SecretPaths paths = SecretPaths.of(List.of("a.b"));
         for (String payload : List.of("{\"a\": {\"b\": 1}}", "{\"a\": [1]}", "1", "no JSON")) {

@@ -47,9 +47,15 @@ public final class OutboxReader {
             FROM unnest(?::uuid[], ?::text[], ?::text[], ?::text[]) WITH ORDINALITY w (event, name, key, tenant, n)
             JOIN %s ON %s GROUP BY w.n""";
 
-    private static final String IS_INSERTED_BEFORE = """
-            SELECT EXISTS (SELECT FROM %s o LEFT JOIN %s d USING (id, occurred_at)
-                            WHERE id = ? AND coalesce(d.inserted_at, occurred_at) < %s)""";
+    /** The inbox has no index on the id alone. The recursion finds the names of all subscriptions with one lookup each. */
+    private static final String MAY_LACK_MARK = """
+            SELECT EXISTS (SELECT FROM %1$s o LEFT JOIN %2$s d USING (id, occurred_at)
+                            WHERE id = ? AND coalesce(d.inserted_at, occurred_at) < %3$s)
+               AND NOT EXISTS (SELECT FROM %4$s d WHERE d.event_id = ? AND %5$s AND d.subscription = ANY (ARRAY(
+                   WITH RECURSIVE s (name) AS (SELECT min(subscription) FROM %4$s
+                       UNION ALL SELECT (SELECT min(subscription) FROM %4$s WHERE subscription > s.name)
+                       FROM s WHERE s.name IS NOT NULL)
+                   SELECT name FROM s WHERE name IS NOT NULL)))""";
 
     /** Tells an event from others with its id. Headers expose ids, so an id alone must not give access to a payload. */
     public record Identity(
@@ -122,7 +128,7 @@ public final class OutboxReader {
         return Sql.one(connection, sql, OutboxReader::read, id);
     }
 
-    /** Whether the row has the {@link ScrubMark}, or is old enough to lack it and has a null secret. */
+    /** Whether the row has the {@link ScrubMark}, or has a null secret that an earlier release can have left. */
     public boolean mayBeScrubbed(Connection connection, OutboxRow row, Secrets secrets) throws SQLException {
         if (ScrubMark.isIn(row.headersJson())) {
             return true;
@@ -130,10 +136,13 @@ public final class OutboxReader {
         return ScrubMark.hasNullSecret(secrets.ofEvent(row.name()), row.payload(), row.contentType(), row.headersJson())
                 && Sql.isTrue(
                         connection,
-                        IS_INSERTED_BEFORE.formatted(
+                        MAY_LACK_MARK.formatted(
                                 table,
                                 names.qualified("event_insert_time"),
-                                ScrubMark.unmarkedUntil(connection, names)),
+                                ScrubMark.unmarkedUntil(connection, names),
+                                names.qualified(TableNames.DELIVERY),
+                                ScrubMark.KEEPS_SECRETS),
+                        row.id(),
                         row.id());
     }
 

@@ -20,6 +20,15 @@ public final class ScrubMark {
 
     private static final String NAME = SecretPaths.SCRUBBED_HEADER;
 
+    /** An SQL condition: the outbox row {@code r} has the mark. */
+    public static final String IS_MARKED = "coalesce(strpos(r.headers::text, '\"" + NAME + "\":') > 0, false)";
+
+    /**
+     * An SQL condition on the inbox row {@code d}, under which a null secret of its event is the application's own. Earlier
+     * releases did not scrub an event that a subscription took, but a rerun can reopen any. The first schema has no reruns.
+     */
+    public static final String KEEPS_SECRETS = "d.status IN ('PENDING', 'DEAD') AND to_jsonb(d) ->> 'rerun' IS NULL";
+
     private ScrubMark() {}
 
     public static boolean isIn(@Nullable String headersJson) {
@@ -48,6 +57,12 @@ public final class ScrubMark {
         return Sql.isTrue(connection, "SELECT to_regclass(?) IS NOT NULL", table)
                 ? "(SELECT coalesce(max(until), '-infinity') FROM " + table + ")"
                 : "'infinity'::timestamptz";
+    }
+
+    /** Returns a query for those of some ids whose outbox rows all have the mark. Its parameter is the array of ids. */
+    public static String selectMarked(TableNames names) {
+        return "SELECT r.id FROM %s r WHERE r.id = ANY (?) GROUP BY r.id HAVING bool_and(%s)"
+                .formatted(names.qualified(names.outbox()), IS_MARKED);
     }
 
     /** Notes that this release's engine has started. Executors of the last release may still run for a while. */

@@ -109,6 +109,17 @@ class ScrubbedEventsTest {
         assertThat(billed).containsOnly(Map.of("card_number", "4711-0042"));
     }
 
+    @Test
+    void verifyCountsAScrubbedEventWithoutARecordAsNoFault() throws SQLException {
+        insert("sales.placed");
+        stack.reader().awaitCount(1, Duration.ofMinutes(1), pipeline.destination("sales"));
+        // Under another id the row has no record, as after a recovery that has withheld it.
+        stack.execute(
+                "UPDATE tailrace.outbox SET id = gen_random_uuid(), headers = '{\"tailrace-scrubbed\":\"true\"}'");
+
+        assertThat(pipeline.run("verify --since 1h")).contains("Clean", "1 row of events: scrubbed");
+    }
+
     private void startExecutor(String... subscriptions) {
         Handlers.Builder handlers = Handlers.builder();
         for (String subscription : subscriptions) {

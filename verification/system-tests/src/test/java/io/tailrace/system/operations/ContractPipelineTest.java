@@ -310,7 +310,7 @@ class ContractPipelineTest {
     private static void assertReconcileFinds(VerifiedPipeline shop, int unhandled, int unreadable) {
         Optional<Instant> since = Optional.of(Instant.now().minusSeconds(3600));
         assertThat(new Reconciliation(shop.parts.config(), Clock.systemUTC()).run(since, true))
-                .contains(new Reconciliation.Counts(BILLING, 0, 0, unhandled, 0, unreadable));
+                .contains(new Reconciliation.Counts(BILLING, 0, 0, unhandled, 0, unreadable, 0));
     }
 
     private static void writeAvro(Path directory, String fields) throws IOException {
