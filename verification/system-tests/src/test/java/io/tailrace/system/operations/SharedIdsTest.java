@@ -107,7 +107,10 @@ class SharedIdsTest {
                     "UPDATE tailrace.outbox SET payload = '{\"card\": null}' WHERE event_name = 'sales.secret'");
 
             Instant since = Instant.now();
-            firsts[5] = "INSERT INTO tailrace.outbox SELECT * FROM tailrace.outbox WHERE id = '%s'".formatted(copied);
+            // The copy leaves out the headers, because a row with the mark of scrubbing is not delivered.
+            firsts[5] = """
+                    INSERT INTO tailrace.outbox (id, event_name, ordering_key, payload, occurred_at)
+                    SELECT id, event_name, ordering_key, payload, occurred_at FROM tailrace.outbox WHERE id = '%s'""".formatted(copied);
             send(pipeline, firsts);
             assertThat(reportWithoutMargin(pipeline, since).findings()).isEmpty();
 
