@@ -247,10 +247,8 @@ public final class RoutesVerbs extends Verb.Group {
                 err().println("Secrets that are stored in %s:".formatted(source.database()));
                 stored.forEach(each -> err().println("  " + SafeText.singleLine(describe(each))));
                 err().println(
-                                "To remove one, delete it from the settings, and run in SQL: SELECT %s.forget_secret('%s', '<pattern>', '<path>')"
-                                        .formatted(
-                                                source.tables().schema(),
-                                                stored.get(0).kind()));
+                                "To remove one, delete it from the settings, and run in SQL: SELECT %s.forget_secret('<kind>', '<pattern>', '<path>')"
+                                        .formatted(source.tables().schema()));
             }
             return stored;
         }
