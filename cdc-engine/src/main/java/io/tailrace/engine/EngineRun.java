@@ -34,7 +34,10 @@ import io.tailrace.engine.source.SlotLease;
 import io.tailrace.engine.source.SlotMonitor;
 import io.tailrace.engine.source.SourceDatabase;
 import io.tailrace.engine.source.SynchronousStandbys;
+import io.tailrace.postgres.SessionPurpose;
+import io.tailrace.postgres.Sessions;
 import io.tailrace.postgres.StandbyNames;
+import io.tailrace.schema.SecretDeclaration;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
@@ -89,6 +92,7 @@ final class EngineRun {
     private @Nullable RawProducer producer;
     private @Nullable BackgroundLoop topicWatch;
     private @Nullable DueHeartbeats dueHeartbeats;
+    private @Nullable SecretDeclaration declaration;
     private @Nullable BatchPublisher publisher;
     private volatile @Nullable WalStream stream;
 
@@ -172,6 +176,11 @@ final class EngineRun {
                 () -> ended.complete("the publication or a partition was altered and is checked again"));
         topicWatch = topics.watch(ids, () -> ended.complete("a topic was deleted, so the topics are checked again"));
         progress.dueTimes().continueAt(last);
+        // A commit would otherwise wait for an unavailable synchronous standby.
+        declaration = new SecretDeclaration(
+                config,
+                Sessions.of(config.source(), SessionPurpose.ENGINE).dataSource("SET synchronous_commit = local"));
+        declaration.startOrWait();
         String heartbeatQuery = source.heartbeatQuery();
         startStream(rawProducer, from, maxRecordBytes, facts, heartbeatQuery);
         dueHeartbeats = new DueHeartbeats(source.scheduledCommands(heartbeatQuery), progress, config.slot()).start();
@@ -212,6 +221,9 @@ final class EngineRun {
         boolean stopped = true;
         if (topicWatch != null) {
             topicWatch.stopNow();
+        }
+        if (declaration != null) {
+            declaration.close();
         }
         if (dueHeartbeats != null) {
             dueHeartbeats.close();
@@ -304,9 +316,7 @@ final class EngineRun {
                 new ChangeMapper(
                         CaptureSettingsFactory.of(config, from.epoch(), maxRecordBytes),
                         source.movedTables(),
-                        new SecretLabeler(
-                                config.redact(),
-                                source.declareSecrets(config.redact().declared())),
+                        new SecretLabeler(config.redact(), source.storedSecrets()),
                         new MessageSignatures(source.messageKeys(), metrics::recordRefusedMessage)),
                 new ResumeCursor(from),
                 rawProducer,

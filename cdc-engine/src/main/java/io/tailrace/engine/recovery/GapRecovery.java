@@ -204,7 +204,7 @@ public final class GapRecovery {
                             CaptureSettingsFactory.of(
                                     config, outcome.epoch(), topics.maxRecordBytes(topics.compression())),
                             source.movedTables(),
-                            new SecretLabeler(config.redact(), source.declareSecrets(List.of()))),
+                            new SecretLabeler(config.redact(), source.storedSecrets())),
                     progress);
             return outcome.withPublished(republisher.publish(comparison.missing()));
         }
@@ -284,7 +284,7 @@ public final class GapRecovery {
             throws SQLException {
         ScrubbedEvents withheld = ScrubbedEvents.withhold(
                 comparison.missing(),
-                config.redact().with(source.declareSecrets(List.of())).erased(),
+                config.redact().with(source.storedSecrets()).erased(),
                 new ComparisonStart(config, assessment, scanner, warning -> {}).lastLostRecord(clock.instant()),
                 Optional.of(backlog).filter(any -> isSlotReadable),
                 request.dryRun());

@@ -80,13 +80,9 @@ public final class SourceDatabase {
         this.applicationName = "tailrace-engine-" + preflight.slotName();
     }
 
-    /** Adds the paths to the table {@code secret_path}, and returns all that it holds. */
-    public List<DeclaredSecret> declareSecrets(List<DeclaredSecret> own) throws SQLException {
-        SecretTable table = new SecretTable(preflight.tables());
+    public List<DeclaredSecret> storedSecrets() throws SQLException {
         try (Connection connection = connections.openSql(applicationName)) {
-            Sql.run(connection, "SET synchronous_commit = local");
-            var unused = table.declare(connection, own);
-            return table.read(connection);
+            return new SecretTable(preflight.tables()).read(connection);
         }
     }
 

@@ -1,6 +1,7 @@
 package io.tailrace.system.compatibility;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -130,50 +131,55 @@ class RecordedInstallationTest {
     }
 
     /** Like {@link #rowsSchedulesLimitsAndHistoryContinue}, with the features of 0.4.0. */
-    @ParameterizedTest
-    @ValueSource(booleans = {true, false})
-    void contractsReceivedEventsQueuedCommandsAndErasureContinue(boolean migrated, Stack stack) throws Exception {
+    @Test
+    void contractsReceivedEventsQueuedCommandsAndErasureContinue(Stack stack) throws Exception {
         try (ArchivedInstallation installation = restore("installation-0.4.0.zip.gz", stack);
-                TestPipeline pipeline = open(installation, migrated, stack)) {
+                TestPipeline pipeline = open(installation, true, stack)) {
             TestApplication app = TestApplication.attach(stack);
             RecordedErasure erasure = finishAllFeatures(
                     app, pipeline, handlers(PAUSED, MISSING, RecordedFeatures.LIMITED), false, () -> {});
             assertResults(app, installation, pipeline);
-            if (migrated) {
-                erasure.assertNewSubscriptionSkipsErasedEvents();
-            } else {
-                assertThat(pipeline.run("erase --key event-done")).contains("3 events", "Until tailrace db migrate");
-            }
+            erasure.assertNewSubscriptionSkipsErasedEvents();
+        }
+    }
+
+    /** The contracts of the recordings from 0.4.0 on mark a secret. */
+    @Test
+    void onlyTheExecutorNeedsTheMigrationToStoreItsSecrets(Stack stack) throws Exception {
+        try (ArchivedInstallation installation = restore("installation-0.4.0.zip.gz", stack);
+                TestPipeline pipeline = open(installation, false, stack)) {
+            pipeline.configure(settings -> settings.secret("events", "sales.*", "pin"))
+                    .start(PipelineStage.ENGINE);
+            assertThatThrownBy(() -> pipeline.start(PipelineStage.EXECUTOR))
+                    .hasMessageContaining("tailrace db migrate");
+
+            pipeline.run(settings -> settings.without("redact"), "db migrate", 0);
+
+            TestApplication app = TestApplication.attach(stack);
+            await().atMost(Duration.ofMinutes(1))
+                    .until(() -> app.queryLong("SELECT count(*) FROM tailrace.secret_path WHERE path = 'pin'") == 1);
         }
     }
 
     /** Like {@link #contractsReceivedEventsQueuedCommandsAndErasureContinue}, with the features of 0.5.0. */
-    @ParameterizedTest
-    @ValueSource(booleans = {true, false})
-    void tenantsOutcomesAndChangedInstallationContinue(boolean migrated, Stack stack) throws Exception {
+    @Test
+    void tenantsOutcomesAndChangedInstallationContinue(Stack stack) throws Exception {
         try (ArchivedInstallation installation = restore("installation-0.5.0.zip.gz", stack);
-                TestPipeline pipeline = open(installation, migrated, stack)) {
+                TestPipeline pipeline = open(installation, true, stack)) {
             TestApplication app = TestApplication.attach(stack);
-            if (migrated) {
-                new RecordedTenants(app, pipeline).assertRepeatsFindEachTenantsCommand();
-                assertThat(pipeline.configure(RecordedChanges::settingsAfter).run("db migrate --tenant-index"))
-                        .contains("put the tenant into the index");
-            }
+            new RecordedTenants(app, pipeline).assertRepeatsFindEachTenantsCommand();
+            assertThat(pipeline.configure(RecordedChanges::settingsAfter).run("db migrate --tenant-index"))
+                    .contains("put the tenant into the index");
             finishTenantsOutcomesAndChanges(app, installation, pipeline, () -> {});
         }
     }
 
     /** Like {@link #tenantsOutcomesAndChangedInstallationContinue}, with the features of 0.6.0 and 0.7.0. */
     @ParameterizedTest
-    @CsvSource({
-        "installation-0.6.0.zip.gz, true",
-        "installation-0.6.0.zip.gz, false",
-        "installation-0.7.0.zip.gz, true",
-        "installation-0.7.0.zip.gz, false"
-    })
-    void cancelledEventAndLostRequestFreeTheirKeys(String recorded, boolean migrated, Stack stack) throws Exception {
+    @ValueSource(strings = {"installation-0.6.0.zip.gz", "installation-0.7.0.zip.gz"})
+    void cancelledEventAndLostRequestFreeTheirKeys(String recorded, Stack stack) throws Exception {
         try (ArchivedInstallation installation = restore(recorded, stack);
-                TestPipeline pipeline = open(installation, migrated, stack)) {
+                TestPipeline pipeline = open(installation, true, stack)) {
             TestApplication app = TestApplication.attach(stack);
             RecordedInterventions interventions = new RecordedInterventions(app, pipeline);
             interventions.prepare();
