@@ -182,8 +182,8 @@ class ErasureTest {
     }
 
     private static String runOnNewYear(String arguments) {
-        Iterator<String> dates = List.of("2030-01-10", "2030-01-16", "2030-02-07", "2030-01-10", "2030-01-16")
-                .iterator();
+        Iterator<String> dates =
+                List.of("2030-01-10", "2030-01-16", "2030-02-07", "2030-01-16").iterator();
         return Pattern.compile("\\d{4}-\\d\\d-\\d\\d")
                 .matcher(ErasedShop.withoutProgress(shop.pipeline.parts.run(arguments)))
                 .replaceAll(any -> dates.next())
