@@ -148,6 +148,7 @@ final class ConnectCluster implements AutoCloseable {
                 .put("tailrace.source.port", Integer.toString(stack.postgres().port()))
                 .put("tailrace.source.database", stack.database())
                 .put("tailrace.source.user", "postgres")
+                .put("tailrace.source.password", stack.postgres().password())
                 .put("tailrace.kafka.bootstrap-servers", stack.bootstrapServers())
                 .put("tailrace.engine.heartbeat-interval", "500ms")
                 .put("tailrace.http.port", Integer.toString(metricsPort));
