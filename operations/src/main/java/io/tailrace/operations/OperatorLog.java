@@ -1,5 +1,9 @@
 package io.tailrace.operations;
 
+import java.util.LinkedHashMap;
+import java.util.Iterator;
+import java.util.Collections;
+import java.util.ArrayList;
 import io.tailrace.broker.client.AdminCalls;
 import io.tailrace.broker.client.KafkaClients;
 import io.tailrace.broker.client.KafkaErrors;
@@ -17,9 +21,7 @@ import java.net.Socket;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayDeque;
 import java.util.Arrays;
-import java.util.Deque;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -29,8 +31,6 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.KafkaException;
@@ -40,7 +40,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Writes and reads the audit log of operators' actions, one Kafka record each in the operations topic. The key is
- * {@code log/<uuid>}, and the value has the tab-separated fields of {@link #record}. Thread-safe.
+ * {@code log/<uuid>}, and the value has the tab-separated fields of {@link #record}. A target that is too long for one
+ * record continues in the records {@code log/<uuid>/<offset>}, which repeat the other fields. Thread-safe.
  */
 public final class OperatorLog {
 
@@ -49,6 +50,13 @@ public final class OperatorLog {
     private static final Logger LOG = LoggerFactory.getLogger(OperatorLog.class);
     private static final String PREFIX = OperationsKey.LOG.prefix();
     private static final int MAX_FIELD_LENGTH = 2000;
+
+    /** Holds a thousand ids, and fits the smallest {@code topics.max-message-bytes}. */
+    private static final int TARGET_LENGTH_PER_RECORD = 40_000;
+
+    /** Limits a reader's memory, to about a million ids. */
+    private static final long MAX_TOTAL_TARGET_LENGTH = 40_000_000;
+
     private static final int CONNECT_TIMEOUT_MS = 1000;
     private static final Duration WRITE_TIMEOUT = Duration.ofSeconds(20);
 
@@ -58,10 +66,18 @@ public final class OperatorLog {
     private final TailraceConfig config;
     private final String topic;
     private final TopicFollower follower;
-    private final Deque<Entry> entries = new ArrayDeque<>();
+
+    /** By the entry's id, oldest first. */
+    private final Map<String, Entry> entries = new LinkedHashMap<>();
+
+    private long totalTargetLength;
 
     /** An action, with the time when it ended. */
     public record Entry(Instant at, String who, String action, String target, String result, String why) {
+
+        private Entry continuedBy(Entry next) {
+            return new Entry(at, who, action, target + next.target, result, why);
+        }
 
         /** Whether the entry is in the window and has the text in some field, in any case. */
         public boolean matches(TimeWindow window, String text) {
@@ -84,16 +100,22 @@ public final class OperatorLog {
      * entry within 20 seconds, it goes to the process's log as a warning.
      *
      * @param action the verb of the command line, such as {@code commands cancel}
-     * @param target the row id, name or filter
+     * @param target the row ids, names or filter; the only field that is never shortened
      * @param why the operator's reason; may be empty
      */
     public void record(String who, String action, String target, String result, String why) {
-        String line = Stream.of(who, action, target, result, why)
-                .map(field -> field.length() > MAX_FIELD_LENGTH ? field.substring(0, MAX_FIELD_LENGTH) + "…" : field)
-                .map(SafeText::singleLine)
-                .collect(Collectors.joining("\t"));
+        String before = field(who) + "\t" + field(action) + "\t";
+        String after = "\t" + field(result) + "\t" + field(why);
+        String whole = SafeText.singleLine(target);
+        String line = before + whole + after;
+        String id = UUID.randomUUID().toString();
+        Map<String, String> records = new LinkedHashMap<>();
+        for (int from = 0; from == 0 || from < whole.length(); from += TARGET_LENGTH_PER_RECORD) {
+            String part = whole.substring(from, Math.min(whole.length(), from + TARGET_LENGTH_PER_RECORD));
+            records.put(from == 0 ? id : id + "/" + from, before + part + after);
+        }
         // The clients' timeouts cover neither name resolution nor logins.
-        FutureTask<Boolean> write = new FutureTask<>(() -> write(line), true);
+        FutureTask<Boolean> write = new FutureTask<>(() -> write(records), true);
         Daemons.start("tailrace-operator-log", write);
         try {
             write.get(WRITE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
@@ -108,6 +130,10 @@ public final class OperatorLog {
         }
     }
 
+    private static String field(String text) {
+        return SafeText.singleLine(text.length() > MAX_FIELD_LENGTH ? text.substring(0, MAX_FIELD_LENGTH) + "…" : text);
+    }
+
     private static void warn(String line, String cause) {
         LOG.warn(
                 "This action may be missing from `tailrace log` ({}): {}",
@@ -115,7 +141,7 @@ public final class OperatorLog {
                 line.strip().replace("\t", ", "));
     }
 
-    private void write(String line) {
+    private void write(Map<String, String> records) {
         String servers = config.kafka().bootstrapServers();
         // Kafka's clients retry a refused connection until their timeout.
         if (Arrays.stream(servers.split(",")).map(String::strip).noneMatch(OperatorLog::acceptsConnections)) {
@@ -127,7 +153,7 @@ public final class OperatorLog {
                 throw new KafkaException("topic " + topic + " is missing");
             }
         }
-        new OperationsTopic(config).write(PREFIX, Map.of(UUID.randomUUID().toString(), line));
+        new OperationsTopic(config).write(PREFIX, records);
     }
 
     private static boolean acceptsConnections(String server) {
@@ -150,13 +176,21 @@ public final class OperatorLog {
     }
 
     /**
-     * Returns up to {@link #MAX_ENTRIES} entries, newest first. Later calls read only new records.
+     * Returns up to {@link #MAX_ENTRIES} entries, newest first, and fewer if they name over a million ids. Later calls
+     * read only new records.
      *
      * @throws KafkaException if Kafka is unreachable or the topic is missing
      */
     public synchronized List<Entry> latest() {
-        follower.catchUp(READ_TIMEOUT, entries::clear, this::add);
-        return List.copyOf(entries);
+        follower.catchUp(READ_TIMEOUT, this::clear, this::add);
+        List<Entry> newestFirst = new ArrayList<>(entries.values());
+        Collections.reverse(newestFirst);
+        return List.copyOf(newestFirst);
+    }
+
+    private void clear() {
+        entries.clear();
+        totalTargetLength = 0;
     }
 
     private void add(ConsumerRecord<byte[], byte[]> record) {
@@ -168,9 +202,13 @@ public final class OperatorLog {
         // Missing fields read as empty, and further ones are ignored.
         String[] fields = (Bytes.of(record.value()).utf8() + "\t".repeat(4)).split("\t", -1);
         Instant at = Instant.ofEpochMilli(record.timestamp());
-        entries.addFirst(new Entry(at, fields[0], fields[1], fields[2], fields[3], fields[4]));
-        if (entries.size() > MAX_ENTRIES) {
-            entries.removeLast();
+        String id = Bytes.of(record.key()).utf8().substring(PREFIX.length()).split("/", -1)[0];
+        entries.merge(id, new Entry(at, fields[0], fields[1], fields[2], fields[3], fields[4]), Entry::continuedBy);
+        totalTargetLength += fields[2].length();
+        Iterator<Entry> oldestFirst = entries.values().iterator();
+        while (entries.size() > MAX_ENTRIES || totalTargetLength > MAX_TOTAL_TARGET_LENGTH) {
+            totalTargetLength -= oldestFirst.next().target().length();
+            oldestFirst.remove();
         }
     }
 }

@@ -1,8 +1,8 @@
 package io.tailrace.operations.replay;
 
+import java.util.TreeMap;
 import io.tailrace.contract.header.Received;
 import io.tailrace.operations.deadletter.DeadLetter;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -115,10 +115,6 @@ public final class Replay {
             return name().toLowerCase(Locale.ROOT).replace('_', '-');
         }
 
-        /** The word for people. JSON has {@link #text}, which is released. */
-        public String label() {
-            return this == NOT_HALTED ? "not-stopped" : text();
-        }
     }
 
     /**
@@ -151,8 +147,14 @@ public final class Replay {
      *
      * @param because an explanation for the operator; may be empty
      * @param newer empty if newer rows were not counted
+     * @param isOfDiscard whether the action was a discard, because a replay can clear a dead letter too
      */
-    public record LetterResult(DeadLetter letter, Outcome outcome, String because, Optional<NewerCount> newer) {
+    public record LetterResult(
+            DeadLetter letter, Outcome outcome, String because, Optional<NewerCount> newer, boolean isOfDiscard) {
+
+        LetterResult(DeadLetter letter, Outcome outcome, String because, Optional<NewerCount> newer) {
+            this(letter, outcome, because, newer, false);
+        }
 
         LetterResult(DeadLetter letter, Outcome outcome, String because) {
             this(letter, outcome, because, Optional.empty());
@@ -192,6 +194,16 @@ public final class Replay {
                             : letter.name().equals(Received.UNREADABLE_NAME)
                                     ? "correct the inbound and seek back, or discard this letter"
                                     : "insert a corrected row");
+        }
+
+        /** The outcome's word for people. JSON has {@link #text}, which is released. */
+        public String label() {
+            return switch (outcome) {
+                case NOT_HALTED -> "not-stopped";
+                case CLEARED -> isOfDiscard ? "discarded" : outcome.text();
+                case WOULD_CLEAR -> isOfDiscard ? "would-discard" : outcome.text();
+                default -> outcome.text();
+            };
         }
 
         /** Returns the outcome and its explanation for display. */
@@ -246,15 +258,24 @@ public final class Replay {
             return new ActionReport(request, rows, remaining, Completion.FAILED, String.valueOf(failure.getMessage()));
         }
 
+        ActionReport ofDiscard() {
+            List<LetterResult> marked = rows.stream()
+                    .map(row -> new LetterResult(row.letter(), row.outcome(), row.because(), row.newer(), true))
+                    .toList();
+            return new ActionReport(request, marked, remaining, completion, because);
+        }
+
         public long count(Outcome outcome) {
             return rows.stream().filter(row -> row.outcome() == outcome).count();
         }
 
         /** Returns the counts by outcome, such as {@code 2 replayed, 1 malformed}. */
         public String counts() {
-            return Arrays.stream(Outcome.values())
-                    .filter(outcome -> count(outcome) > 0)
-                    .map(outcome -> count(outcome) + " " + outcome.label())
+            return rows.stream()
+                    .collect(Collectors.groupingBy(LetterResult::outcome, TreeMap::new, Collectors.toList()))
+                    .values()
+                    .stream()
+                    .map(alike -> alike.size() + " " + alike.get(0).label())
                     .collect(Collectors.joining(", "));
         }
 

@@ -211,8 +211,7 @@ final class DlqReplaysVerb extends Verb.WithOutput {
     }
 
     private static String describe(ReplaySelection selection) {
-        String details = selection.details(ZoneId.systemDefault());
-        return selection.summary() + (details.isEmpty() ? "" : ", " + details);
+        return selection.describe(ZoneId.systemDefault());
     }
 
     private static OutputRow previewRow(ReplayPreview preview) {

@@ -162,7 +162,9 @@ public final class DlqVerbs extends Verb.Group {
             },
             footer = {
                 "  tailrace dlq discard 0190b7a0-0000-7000-8000-000000000001 --dry-run",
-                "  tailrace dlq discard 0190b7a0-0000-7000-8000-000000000001 --why 'inserted again'"
+                "  tailrace dlq discard 0190b7a0-0000-7000-8000-000000000001 --why 'inserted again'",
+                "",
+                "In JSON, the outcome \"discarded\" is \"cleared\", and \"would-discard\" is \"would-clear\"."
             })
     static final class DiscardVerb extends SelectingVerb {
 
@@ -313,7 +315,7 @@ public final class DlqVerbs extends Verb.Group {
 
         private static final Table<Replay.LetterResult> ESSENTIALS = new Table<Replay.LetterResult>()
                 .whole("id", row -> row.letter().rowId())
-                .whole("outcome", row -> row.outcome().label())
+                .whole("outcome", Replay.LetterResult::label)
                 .whole("newer", row -> row.newer().map(Replay.NewerCount::text))
                 .name("key", row -> row.letter().orderingKey());
 

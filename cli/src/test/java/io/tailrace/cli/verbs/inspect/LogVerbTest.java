@@ -65,6 +65,27 @@ class LogVerbTest {
     }
 
     @Test
+    void oneEntryHoldsAllTypedIds(Stack stack) throws IOException {
+        configure(stack, stack.bootstrapServers());
+        run(0, "db migrate");
+        stack.createTopic("operations", 1);
+        // They take three records.
+        List<String> ids = Stream.generate(() -> UUID.randomUUID().toString())
+                .limit(2_200)
+                .toList();
+
+        run(1, "commands cancel " + String.join(" ", ids));
+        run(0, "commands pause a");
+
+        assertThat(JSON.readTree(run(0, "log -o json")).findValuesAsText("target"))
+                .containsExactly("a", String.join(" ", ids));
+        String splitBetweenRecords = ids.get(40_000 / 37);
+        assertThat(JSON.readTree(run(0, "log -o json --text " + splitBetweenRecords))
+                        .findValuesAsText("result"))
+                .containsExactly("2200 not-found");
+    }
+
+    @Test
     @Tag("long")
     void verbSucceedsIfKafkaHangs(Stack stack) throws IOException {
         try (ServerSocket silent = new ServerSocket()) {
@@ -90,10 +111,17 @@ class LogVerbTest {
         }
 
         run(2, "dlq discard --channel events --limit 1");
-        assertThat(run(0, "dlq discard --channel events --since 1h --dry-run")).contains("wrong", "kept");
-        run(0, "dlq discard --channel events --text WRONG");
+        assertThat(run(0, "dlq discard --channel events --since 1h --dry-run"))
+                .contains("wrong", "kept", "would-discard")
+                .doesNotContain("clear");
+        assertThat(run(0, "dlq discard --channel events --text WRONG"))
+                .contains("discarded")
+                .doesNotContain("clear");
 
-        assertThat(run(0, "log")).contains("dlq discard", "--channel events --text WRONG", "events: 1 cleared");
+        assertThat(run(0, "log")).contains("dlq discard", "--channel events --text WRONG", "events: 1 discarded");
+        assertThat(JSON.readTree(run(0, "dlq discard --channel events kept -o json"))
+                        .findValuesAsText("outcome"))
+                .containsExactly("cleared: discarded");
     }
 
     @Test

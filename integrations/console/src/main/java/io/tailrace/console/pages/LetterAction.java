@@ -211,7 +211,7 @@ record LetterAction(Backend backend, String verb, String caption, String effect,
                 .map(row -> " Row %s is unchanged (%s)."
                         .formatted(
                                 row.letter().rowId(),
-                                row.because().isEmpty() ? row.outcome().label() : row.because()))
+                                row.because().isEmpty() ? row.label() : row.because()))
                 .orElse("");
     }
 

@@ -106,7 +106,7 @@ class DeadLetterPagesTest {
 
         String confirmation = get(submit("discard", outdated, "Nothing was changed"));
         assertThat(confirmation).contains("Discard 3 dead letters");
-        submit("discard", confirmation, "3 cleared");
+        submit("discard", confirmation, "3 discarded");
         submit("discard", confirmation, "Nothing was changed");
 
         String rest = get("letters");
@@ -114,8 +114,8 @@ class DeadLetterPagesTest {
         submit("skip", follow(rest, "Skip…"), "Row row-3 is unchanged");
         assertThat(get("log"))
                 .containsSubsequence(
-                        "dlq skip", "1 not-stopped", "night-shift", "dlq discard", "3 cleared", "&lt;test&gt;");
-        assertThat(get("log?text=CLEARED")).contains("dlq discard").doesNotContain("dlq skip");
+                        "dlq skip", "1 not-stopped", "night-shift", "dlq discard", "3 discarded", "&lt;test&gt;");
+        assertThat(get("log?text=DISCARDED")).contains("dlq discard").doesNotContain("dlq skip");
     }
 
     @Test
@@ -125,7 +125,7 @@ class DeadLetterPagesTest {
 
         String south = follow(get("dead-letters"), "<span> south");
         assertThat(south).contains("2 dead letters", "--tenant &#x27; south&#x27;");
-        submit("discard", follow(south, "Discard…"), "2 cleared");
+        submit("discard", follow(south, "Discard…"), "2 discarded");
 
         assertThat(rows(get("letters"))).containsExactly(0, 2, 4);
         assertThat(rows(get("letters?tenant=north"))).containsExactly(0, 2, 4);
@@ -169,7 +169,7 @@ class DeadLetterPagesTest {
                         each -> each.channel() + " " + each.filter().rowIds().size())
                 .containsExactly("events 1", "billing 1");
 
-        String next = submit("discard", get(tick("discard", list, 1, 3)), "1 cleared. Discard in billing: 1 cleared.");
+        String next = submit("discard", get(tick("discard", list, 1, 3)), "1 discarded. Discard in billing: 1 discarded.");
         assertThat(causes(get(next))).containsExactly("events 0", "events 2", "billing 1");
         assertThat(get("log")).containsSubsequence("--channel billing --id row-0~", "--channel events --id row-0~");
     }
@@ -201,7 +201,7 @@ class DeadLetterPagesTest {
         String list = get("letters");
         assertThat(list).containsSubsequence("/books<", "source 0", "/shop<", "source 1");
 
-        String next = submit("discard", get(tick("discard", list, 1)), "1 cleared");
+        String next = submit("discard", get(tick("discard", list, 1)), "1 discarded");
         assertThat(causes(get(next))).containsExactly("source 0");
     }
 
@@ -212,14 +212,14 @@ class DeadLetterPagesTest {
         write("events", 0, 4, n -> "failed");
         String list = get("letters");
         String outdated = get(tick("discard", list, 0, 1, 2));
-        submit("discard", get(tick("discard", list, 1)), "1 cleared");
+        submit("discard", get(tick("discard", list, 1)), "1 discarded");
 
         String confirmation = get(submit("discard", outdated, "Nothing was changed"));
         assertThat(List.of(confirmation, get(tick("replay", list, 0, 1, 2)))).allSatisfy(page -> {
             assertThat(page).contains("1 of the 3 selected dead letters is no longer in the list");
             assertThat(rows(page)).containsExactly(0, 2);
         });
-        submit("discard", confirmation, "2 cleared");
+        submit("discard", confirmation, "2 discarded");
 
         submit("discard", confirmation, "Nothing was changed");
         assertThat(get(tick("replay", list, 0, 1, 2)))
@@ -236,7 +236,7 @@ class DeadLetterPagesTest {
         write("commands", 1, 2, n -> new UUID(0, n).toString(), n -> "commands 1 failed");
 
         String confirmation = get(tick("discard", get("letters"), 0, 1));
-        String next = submit("discard", confirmation, "Discard in events: 1 cleared. Discard in commands failed: ");
+        String next = submit("discard", confirmation, "Discard in events: 1 discarded. Discard in commands failed: ");
         assertThat(get(next)).contains("1 dead letter<", "commands 1 failed");
     }
 

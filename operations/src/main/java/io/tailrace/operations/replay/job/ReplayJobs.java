@@ -1,5 +1,6 @@
 package io.tailrace.operations.replay.job;
 
+import java.time.ZoneOffset;
 import io.tailrace.broker.client.BackgroundTasks;
 import io.tailrace.contract.BackgroundLoop;
 import io.tailrace.contract.Daemons;
@@ -156,7 +157,10 @@ public final class ReplayJobs implements AutoCloseable {
             return new ReplayJob(
                     request, selection, clock.instant(), clock.instant(), State.RUNNING, "", progress, false);
         });
-        log.record(operator, "dlq replay --steps", target(job), "started with " + total + " dead letters", why);
+        String ids = selection.filter().rowIds().stream().sorted().collect(Collectors.joining(" "));
+        String target =
+                "replay %s of %s".formatted(job.id(), selection.describe(ZoneOffset.UTC)) + (ids.isEmpty() ? "" : ": " + ids);
+        log.record(operator, "dlq replay --steps", target, "started with " + total + " dead letters", why);
         return job;
     }
 

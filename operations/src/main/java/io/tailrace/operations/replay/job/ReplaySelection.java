@@ -109,6 +109,12 @@ public record ReplaySelection(
         return String.join(", ", parts);
     }
 
+    /** Names the channel and all criteria. */
+    public String describe(ZoneId zone) {
+        String details = details(zone);
+        return summary() + (details.isEmpty() ? "" : ", " + details);
+    }
+
     /** Returns URL-safe text for {@link #parse}. */
     public String encode() {
         ByteWriter out = new ByteWriter(256).writeString(channel);
