@@ -13,9 +13,10 @@ export default defineConfig({
   expect: {timeout: 40_000},
   use: {launchOptions, timezoneId: 'UTC', screenshot: 'only-on-failure', viewport: {width: 1280, height: 800}},
   projects: [
-    {name: 'running', testIgnore: ['outage.spec.js', 'night.spec.js'], teardown: 'outage'},
+    {name: 'running', testIgnore: ['outage.spec.js', 'night.spec.js', 'discards.spec.js'], teardown: 'outage'},
+    {name: 'discards', testMatch: 'discards.spec.js', dependencies: ['running']},
     // It starts servers of its own, which would starve the tests beside it.
-    {name: 'night', testMatch: 'night.spec.js', dependencies: ['running']},
+    {name: 'night', testMatch: 'night.spec.js', dependencies: ['discards']},
     {name: 'outage', testMatch: 'outage.spec.js'},
   ],
 });

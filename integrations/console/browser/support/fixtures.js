@@ -56,6 +56,32 @@ export async function open(page, address) {
   await expect(page.getByRole('main')).toHaveAttribute('aria-busy', 'false');
 }
 
+/**
+ * Sends a form twice, by two clicks or by Enter. The first request reaches the console, but the browser never gets its
+ * answer, as when the second click comes sooner.
+ */
+export async function sendTwice(page, target, how) {
+  await (how === 'click' ? target.hover() : target.focus());
+  // A locator would wait for the first request's page.
+  const send = async (clickCount) => {
+    if (how !== 'click') return page.keyboard.press(how);
+    await page.mouse.down({clickCount});
+    await page.mouse.up({clickCount});
+  };
+  let isFirst = true;
+  let answer;
+  const answered = new Promise((resolve) => (answer = resolve));
+  await page.route('**', (route) => {
+    if (!isFirst || route.request().method() !== 'POST') return route.continue();
+    isFirst = false;
+    answer(route.fetch({maxRedirects: 0}));
+  });
+  await send(1);
+  expect((await answered).status()).toBe(303);
+  await Promise.all([page.waitForEvent('load'), send(2)]);
+  await page.unrouteAll();
+}
+
 /** Saves a picture if the run was asked for them. */
 export async function photograph(page, name) {
   if (process.env.SCREENSHOTS) await page.screenshot({path: `${process.env.SCREENSHOTS}/${name}.png`, fullPage: true});

@@ -22,7 +22,10 @@ const DEAD = [
   ['crm.merge', 2, 'both contacts are deleted'],
 ];
 
-export const COMMANDS = [...DEAD.map(([name]) => name), 'billing.charge', 'export.poll', 'gift.wrap', 'invoice.print', 'ledger.post', 'mail.bulk', 'mail.remind', 'note.send', 'photo.resize', 'price.update', 'report.build', 'report.yearly', 'sales.confirm', 'voucher.issue'];
+const REPEATED = ['discard-click', 'discard-enter', 'command-click', 'command-enter', 'run-click', 'run-enter', 'replay'].map((name) => `twice.${name}`);
+const LISTED = ['focus.letter', 'group.large', 'group.small', 'ticks.discard'];
+
+export const COMMANDS = [...DEAD.map(([name]) => name), ...REPEATED, ...LISTED, 'billing.charge', 'export.poll', 'gift.wrap', 'invoice.print', 'ledger.post', 'mail.bulk', 'mail.remind', 'note.send', 'photo.resize', 'price.update', 'report.build', 'report.yearly', 'sales.confirm', 'voucher.issue'];
 
 export const sql = (text, ...values) => sqlOn(process.env.SHOP_PORT, text, ...values);
 

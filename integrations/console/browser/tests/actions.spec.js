@@ -26,7 +26,7 @@ test('run now, reschedule and cancel, and the log of who did it', async ({page})
   await page.getByLabel('Contains').fill('commands');
   await button(page, 'Filter').click();
   await expect(rows(page, 'night-shift')).toContainText(['commands cancel', 'commands reschedule', 'commands run-now']);
-  await expect(rows(page, 'commands cancel')).toContainText(`sent by post ${MARKUP}`);
+  await expect(rows(page, /night-shift.*commands cancel/)).toContainText(`sent by post ${MARKUP}`);
 });
 
 test('a running command that is cancelled shows that it will not be retried', async ({page}) => {

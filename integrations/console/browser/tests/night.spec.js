@@ -123,6 +123,7 @@ test('run one waiting event now, and give another up', async ({browse}) => {
   }
 
   await openChanges('customer-6001');
+  await expect(fact(page, 'Key')).toHaveText('customer-6001');
   await photograph(page, 'event-change');
   await page.getByLabel('Why').fill('ordered twice');
   await button(page, 'Cancel event').click();

@@ -1,4 +1,4 @@
-import {button, checkbox, commandLine, expect, fact, link, menu, notice, open, photograph, rows, test} from '../support/fixtures.js';
+import {button, checkbox, commandLine, expect, fact, link, menu, notice, open, photograph, rows, sendTwice, test} from '../support/fixtures.js';
 import {startConsole} from '../support/processes.js';
 import {commands, delay, effects, fail, idsOf, reject, repair, schedule, sql} from '../support/shop.js';
 
@@ -145,6 +145,31 @@ test('three of five dead letters are selected, and exactly those are replayed', 
   expect(await idsOf(name, 'DEAD')).toEqual([ids[1], ids[4]]);
   await open(page, 'log?text=only these customers asked');
   await expect(rows(page, 'started with 3 dead letters')).toContainText(/night-shift.*dlq replay --steps/);
+  for (const id of selected) {
+    await open(page, `log?text=${id}`);
+    await expect(page.locator('tbody [data-label=Result]')).toHaveText(['started with 3 dead letters'], {timeout: 10_000});
+  }
+});
+
+test('a double click starts one replay and shows it, and the log has its filter', async ({browse}) => {
+  const page = await browse('day-shift', {javaScriptEnabled: false});
+  const name = 'twice.replay';
+  await fail(name, 2);
+  await repair(name);
+  await expect(async () => {
+    await open(page, `replay?channel=commands&name=${name}`);
+    await expect(fact(page, 'In place')).toHaveText('2', {timeout: 1000});
+  }).toPass();
+  await sendTwice(page, button(page, 'Start replay'), 'click');
+  await expect(page.getByRole('heading', {level: 1})).toHaveText('Replay progress', {timeout: 10_000});
+  await expect(notice(page)).not.toContainText('Nothing was changed');
+
+  const other = await browse('night-shift');
+  await open(other, `log?text=${name}`);
+  await expect(other.locator('tbody [data-label=Result]')).toHaveText(['started with 2 dead letters']);
+  await link(other, 'replay of commands').click();
+  await expect(state(other)).toHaveText('done');
+  expect(await effects(name)).toBe(2);
 });
 
 test('a selection is replayed without its invalid row, and without one that is discarded meanwhile', async ({page, browse}) => {

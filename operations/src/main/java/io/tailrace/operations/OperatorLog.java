@@ -1,9 +1,5 @@
 package io.tailrace.operations;
 
-import java.util.LinkedHashMap;
-import java.util.Iterator;
-import java.util.Collections;
-import java.util.ArrayList;
 import io.tailrace.broker.client.AdminCalls;
 import io.tailrace.broker.client.KafkaClients;
 import io.tailrace.broker.client.KafkaErrors;
@@ -21,7 +17,11 @@ import java.net.Socket;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;

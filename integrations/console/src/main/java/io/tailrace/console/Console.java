@@ -34,6 +34,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -71,12 +72,14 @@ public final class Console implements AutoCloseable {
     private final ConsoleOptions options;
     private final Backend backend;
     private final Layout layout;
+    private final SentForms sentForms;
     private final RowPages rows;
 
     public Console(TailraceConfig config, ConsoleOptions options, Clock clock) {
         this.options = options;
         this.backend = new Backend(config, options.showPayloads(), clock);
         this.layout = new Layout(config.namespace().toString());
+        this.sentForms = new SentForms(clock);
         Routes routes = new Routes() {
             @Override
             public void page(String path, Function<Visit, Page> page) {
@@ -141,6 +144,7 @@ public final class Console implements AutoCloseable {
         }
         Map<String, String> tokens = new HashMap<>(request.formFields());
         tokens.put(CsrfToken.NAME, token.value());
+        tokens.put(SentForms.PAGE_ID, UUID.randomUUID().toString());
         Visit visit = new Visit(request, options.readOnly(), tokens);
         // Another tab's refresh must not take the notice.
         Optional<Routes.ActionResult> notice =
@@ -172,7 +176,7 @@ public final class Console implements AutoCloseable {
             return error(request, 404, "Not found", "There is no such action.");
         }
         try {
-            Routes.ActionResult result = action.apply(request);
+            Routes.ActionResult result = sentForms.once(request, () -> action.apply(request));
             if (notices.size() >= MAX_NOTICES) {
                 notices.clear();
             }

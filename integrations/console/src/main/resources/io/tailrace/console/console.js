@@ -16,22 +16,43 @@ const isPaused = () => pause.ariaPressed === 'true';
 const isLive = () => 'live' in main.dataset && !isPaused() && getSelection().isCollapsed;
 const isCounting = () => !isPaused() && document.querySelector('.count[data-loading]') !== null;
 
-// Changes only what differs, so that focus and typed text stay. A form that differs is replaced whole: a focused button must never
-// come to act on another row.
+// Changes only what differs, so that focus, ticks, open details and typed text stay. A form that differs is replaced whole: a
+// focused button must never come to act on another row.
 function update(shown, fresh) {
   if (shown.isEqualNode(fresh)) return;
-  if (shown.nodeType !== Node.ELEMENT_NODE || shown.nodeName !== fresh.nodeName || shown.dataset.topic !== fresh.dataset.topic) {
+  if (shown.nodeType !== Node.ELEMENT_NODE || shown.nodeName !== fresh.nodeName) {
     shown.replaceWith(fresh);
   } else if (shown.nodeName === 'FORM') {
     if (essence(shown) !== essence(fresh)) shown.replaceWith(fresh);
     else fresh.querySelectorAll('.field small').forEach((note) => update(document.getElementById(note.id), note));
   } else {
     updateAttributes(shown, fresh);
-    const before = [...shown.childNodes];
-    const after = [...fresh.childNodes];
-    after.forEach((child, i) => (i < before.length ? update(before[i], child) : shown.append(child)));
-    before.slice(after.length).forEach((child) => child.remove());
+    updateChildren(shown, fresh);
   }
+}
+
+// A node only ever becomes a node of the same identity: the same item of a list (see Ui.item), or a link to the same address.
+function identity(node) {
+  if (node.nodeType !== Node.ELEMENT_NODE) return node.nodeName;
+  const mark = ['data-topic', 'id', 'href', 'action'].map((name) => node.getAttribute(name)).find(Boolean);
+  return `${node.nodeName} ${mark ?? node.classList[0] ?? ''}`;
+}
+
+function updateChildren(shown, fresh) {
+  const unused = new Map();
+  for (const child of shown.childNodes) {
+    const key = identity(child);
+    if (!unused.has(key)) unused.set(key, []);
+    unused.get(key).push(child);
+  }
+  const pairs = [...fresh.childNodes].map((child) => [unused.get(identity(child))?.shift() ?? child, child]);
+  [...unused.values()].flat().forEach((child) => child.remove());
+  let next = shown.firstChild;
+  for (const [child] of pairs) {
+    if (child === next) next = next.nextSibling;
+    else shown.insertBefore(child, next);
+  }
+  for (const [child, freshChild] of pairs) update(child, freshChild);
 }
 
 function updateAttributes(shown, fresh) {
@@ -42,10 +63,10 @@ function updateAttributes(shown, fresh) {
   }
 }
 
-// Spring Security masks its token differently in each response, and the note under a time field can follow the clock.
+// Each response has its own page id and its own mask of Spring Security's token. The note under a time field can follow the clock.
 function essence(form) {
   const copy = form.cloneNode(true);
-  copy.querySelectorAll('[name=_csrf], .field small').forEach((each) => each.remove());
+  copy.querySelectorAll('[name=tailrace_page], [name=_csrf], .field small').forEach((each) => each.remove());
   copy.querySelector('details')?.removeAttribute('open');
   return copy.outerHTML;
 }
@@ -61,11 +82,13 @@ async function refresh(withContent) {
     for (const count of document.querySelectorAll('.count')) update(count, page.getElementById(count.id));
     // Rows must not move under a pointer that is about to click, or while some are ticked.
     if (withContent && (isLoading() || !(isAboutToClick() || ticks().length > 0))) {
-      const ticked = ticks().map((box) => box.name);
+      const focused = document.activeElement;
       showTimes(page);
       foldFilters(page);
       update(main, page.getElementById('main'));
-      tick((box) => ticked.includes(box.name));
+      // An element loses the focus when its row changes places with another.
+      if (focused !== document.activeElement) focused?.focus({preventScroll: true});
+      showTicks();
       updatedAt = Date.now();
     }
   } catch {
@@ -79,11 +102,16 @@ main.addEventListener('pointermove', (event) => {
   if (event.target.closest('form[method=post]')) pointedAt = Date.now();
 });
 
+// The second click of a double click can reach the next page, on which another action may lie under the pointer.
+main.addEventListener('click', (event) => {
+  if (event.detail > 1 && event.target.closest('form[method=post] button')) event.preventDefault();
+});
+
 const checkboxes = () => [...main.querySelectorAll('td [type=checkbox]')];
 const ticks = () => checkboxes().filter((box) => box.checked);
 
-function tick(isTicked) {
-  for (const box of checkboxes()) box.checked = isTicked(box);
+function tickAll(isTicked) {
+  for (const box of checkboxes()) box.checked = isTicked;
   showTicks();
 }
 
@@ -96,7 +124,7 @@ function showTicks() {
   setText(main.querySelector('.selected output'), count > 0 ? `${count} selected` : '');
 }
 
-main.addEventListener('change', ({target}) => (target.id === 'tick-all' ? tick(() => target.checked) : showTicks()));
+main.addEventListener('change', ({target}) => (target.id === 'tick-all' ? tickAll(target.checked) : showTicks()));
 // The browser restores the ticks when the operator goes back to a list.
 addEventListener('pageshow', () => setTimeout(showTicks));
 

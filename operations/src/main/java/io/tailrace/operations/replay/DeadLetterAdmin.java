@@ -222,7 +222,9 @@ public final class DeadLetterAdmin {
     public ActionReport discard(String channel, DeadLetterFilter filter, OperatorRequest request) {
         requireCriteria(filter, "discard");
         requireOriginal(channel, request);
-        return new DeadLetterActions(config, reader(channel), request).discard(filter).ofDiscard();
+        return new DeadLetterActions(config, reader(channel), request)
+                .discard(filter)
+                .ofDiscard();
     }
 
     /**

@@ -1,6 +1,5 @@
 package io.tailrace.operations.replay;
 
-import java.util.TreeMap;
 import io.tailrace.contract.header.Received;
 import io.tailrace.operations.deadletter.DeadLetter;
 import java.util.List;
@@ -8,6 +7,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
@@ -114,7 +114,6 @@ public final class Replay {
         public String text() {
             return name().toLowerCase(Locale.ROOT).replace('_', '-');
         }
-
     }
 
     /**

@@ -70,9 +70,8 @@ class LogVerbTest {
         run(0, "db migrate");
         stack.createTopic("operations", 1);
         // They take three records.
-        List<String> ids = Stream.generate(() -> UUID.randomUUID().toString())
-                .limit(2_200)
-                .toList();
+        List<String> ids =
+                Stream.generate(() -> UUID.randomUUID().toString()).limit(2_200).toList();
 
         run(1, "commands cancel " + String.join(" ", ids));
         run(0, "commands pause a");

@@ -57,12 +57,10 @@ record CancelSelectionPage(Backend backend) {
         routes.action(PATH, this::cancel);
     }
 
-    /** Its topic makes a refresh replace it, so that a tick never passes to another command. */
     static DomContent checkbox(UUID id) {
         return input().withType("checkbox")
                 .withName(TICKED + id)
                 .attr("form", PATH)
-                .attr("data-topic", id)
                 .attr("aria-label", "Select " + id);
     }
 
@@ -123,7 +121,12 @@ record CancelSelectionPage(Backend backend) {
                 each(notes(visit.request(), scan, ticked, rows.size()), note -> p(Ui.name(note))),
                 div(h2(visit.readOnly() ? "This console is read-only" : "Confirm"), confirm)
                         .withClasses("card", "decision"),
-                Ui.table(List.of("Id", "Key", "Tenant", "State", "Due"), shown, CancelSelectionPage::cells, ""),
+                Ui.table(
+                        List.of("Id", "Key", "Tenant", "State", "Due"),
+                        shown,
+                        Pending::id,
+                        CancelSelectionPage::cells,
+                        ""),
                 Ui.when(shown.size() < rows.size(), p("And " + Ui.number(rows.size() - shown.size()) + " more.")));
     }
 
@@ -178,7 +181,7 @@ record CancelSelectionPage(Backend backend) {
                 .map(each -> Ui.number(each.getValue()) + " " + each.getKey())
                 .collect(Collectors.joining("; "));
         Map<String, String> filter = CommandPages.listFilter(request);
-        // The log cuts a long list of ids short, so the filter comes first.
+        // A list of entries shows only the start of a long target, so the filter comes first.
         String target =
                 new TreeMap<>(filter).entrySet().stream().map(Object::toString).collect(Collectors.joining(" "))
                         + source.suffix() + ": " + String.join(" ", texts);

@@ -109,13 +109,14 @@ record CommandChangePage(Backend backend) {
                                 .orElse(Ui.empty("There is no command " + id + "."))));
     }
 
-    /** The link says in which state the event was, and each action looks again. */
+    /** The link has the event's key and says in which state the event was. Each action looks again. */
     private Page showEvent(Visit visit, SourceChoice source, UUID id) {
         String channel = channel(visit.request());
         String state = visit.request().parameter("state").orElse("");
         boolean isRunning = state.equals(RowState.RUNNING.text());
         Map<String, String> fields = source.with(Map.of("id", id.toString(), "channel", channel));
         DomContent facts = dl(Ui.fact("Id", Ui.rowLink(id.toString())), Ui.fact("Subscription", Ui.name(channel)))
+                .with(visit.request().parameter("key").stream().map(key -> Ui.fact("Key", Ui.keyLink(key))))
                 .withClass("card");
         DomContent runNow = section(
                         h2("Run now"),

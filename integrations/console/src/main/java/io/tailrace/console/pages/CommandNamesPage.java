@@ -96,7 +96,7 @@ record CommandNamesPage(Backend backend) {
                                 .limit(1)
                                 .map(scan -> CommandPages.partialNotice(source, scan))),
                         visit.ageIfOld(),
-                        Ui.table(COLUMNS, names, cells, isKnown ? none : "Not known yet."))
+                        Ui.table(COLUMNS, names, name -> name, cells, isKnown ? none : "Not known yet."))
                 .withClass("numbers");
     }
 

@@ -174,6 +174,7 @@ public final class CommandPages {
         return Ui.table(
                 List.of("Id", "Key", "Tenant", "State", "Due", "Failed attempts", "Actions"),
                 rows,
+                Pending::id,
                 row -> rowCells(visit, source, row, cancelled.contains(row.id())),
                 "No pending command matches.");
     }

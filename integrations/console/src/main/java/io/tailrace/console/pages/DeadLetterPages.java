@@ -113,6 +113,11 @@ public final class DeadLetterPages {
                 shown -> Ui.table(
                         List.of("Rows", "Name", "Cause", "Tenants", "Last failure", "Actions"),
                         shown,
+                        group -> List.of(
+                                group.latest().channel(),
+                                group.latest().name(),
+                                group.latest().reason(),
+                                group.latest().errorId()),
                         group -> {
                             LetterQuery members = selection.query().narrowedTo(group);
                             return List.of(

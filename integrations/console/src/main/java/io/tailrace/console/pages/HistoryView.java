@@ -207,7 +207,8 @@ final class HistoryView {
     private DomContent incidents(List<IncidentEntry> incidents) {
         return ol().withClass("incidents")
                 .with(incidents.stream()
-                        .map(incident -> li(
+                        .map(incident -> Ui.item(List.of(incident.kind(), incident.subject(), incident.since()), li())
+                                .with(
                                         a(time(ChartAxes.dayAndTime(incident.since(), zone))
                                                         .attr("datetime", incident.since()))
                                                 .withHref(chart.zoomAddress(incident.since()))
@@ -237,6 +238,7 @@ final class HistoryView {
                         "Lateness (mean / max)",
                         "Duration (mean / max)"),
                 names,
+                History.Name::subject,
                 name -> {
                     Subject subject = name.subject();
                     OutcomeCounts tally = name.tally();

@@ -31,6 +31,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.stream.Collectors;
 import org.apache.kafka.common.KafkaException;
 
 /**
@@ -71,8 +72,10 @@ record LetterAction(Backend backend, String verb, String caption, String effect,
         LetterSelection selection = LetterSelection.read(backend, visit, times);
         List<DeadLetter> letters = selection.letters();
         String title = caption + " dead letters";
+        DomContent back = LetterSelection.backToList(
+                LetterButtons.origin(visit.request()).orElse(selection.query().listAddress()));
         if (letters.isEmpty()) {
-            return Page.still(title, List.of(), Ui.empty(selection.emptyMessage()), selection.backToList());
+            return Page.still(title, List.of(), Ui.empty(selection.emptyMessage()), back);
         }
         DomContent warning = Ui.notice(verb.equals("discard") ? Ui.Tone.BAD : Ui.Tone.WARN, text(effect));
         if (isTicked) {
@@ -84,8 +87,8 @@ record LetterAction(Backend backend, String verb, String caption, String effect,
                             warning,
                             selection.missingTicks(),
                             decision(visit, selection, fields),
-                            new LetterTable(backend.config(), selection).ticked(),
-                            selection.backToList())
+                            new LetterTable(backend.config(), selection).chosen(),
+                            back)
                     .withCommands(selection.commands(times, "dlq", verb));
         }
         TimeWindow window = failureTimes(letters);
@@ -99,23 +102,27 @@ record LetterAction(Backend backend, String verb, String caption, String effect,
                 warning,
                 each(fixed.get("tenant").stream()
                         .map(tenant -> p(text("Only those of the tenant "), strong(Ui.name(tenant)), text(".")))),
-                letters.size() == 1 ? p(text("Row "), Ui.rowLink(letters.get(0).rowId())) : text(""),
-                DeadLetterPages.groupTable(
-                        visit,
-                        selection,
-                        selection.groups(),
-                        group -> Ui.link(
-                                "Show",
-                                "letters",
-                                selection.query().narrowedTo(group).parameters())),
+                each(fixed.get("key").stream()
+                        .map(key -> p(text("Only those of the key "), strong(Ui.name(key)), text(".")))),
+                selection.isOfChosenRows()
+                        ? new LetterTable(backend.config(), selection).chosen()
+                        : DeadLetterPages.groupTable(
+                                visit,
+                                selection,
+                                selection.groups(),
+                                group -> Ui.link(
+                                        "Show",
+                                        "letters",
+                                        selection.query().narrowedTo(group).parameters())),
                 decision(visit, selection, fixed.parameters()),
-                selection.backToList());
+                back);
     }
 
     private DomContent decision(Visit visit, LetterSelection selection, Map<String, String> criteria) {
         List<DeadLetter> letters = selection.letters();
         Map<String, String> fields = new HashMap<>(criteria);
         fields.put(CHECKSUM, checksum(letters));
+        LetterButtons.origin(visit.request()).ifPresent(list -> fields.put(LetterButtons.ORIGIN, list));
         return div(
                         h2(visit.readOnly() ? "This console is read-only" : "Confirm"),
                         visit.action(
@@ -133,6 +140,7 @@ record LetterAction(Backend backend, String verb, String caption, String effect,
                 ? List.of(channel(request))
                 : List.of(request.required(CHANNELS).split(","));
         String confirmed = request.required(CHECKSUM);
+        Optional<String> origin = LetterButtons.origin(request);
         DeadLetterFilter filter =
                 query.filter(new TimeFields(request, backend.clock().instant()).requireWindow());
         List<List<DeadLetter>> byChannel = channels.stream()
@@ -143,52 +151,56 @@ record LetterAction(Backend backend, String verb, String caption, String effect,
                 .toList();
         if (byChannel.isEmpty()
                 || !checksum(byChannel.stream().flatMap(List::stream).toList()).equals(confirmed)) {
+            Map<String, String> again = new HashMap<>(query.parameters());
+            again.put(LetterButtons.ORIGIN, origin.orElse(""));
             return new Routes.ActionResult(
-                    query.address(verb),
+                    Ui.address(verb, again),
                     "Nothing was changed, because these dead letters changed after you saw them. Check them again.",
                     false);
         }
-        List<String> notices = new ArrayList<>();
-        boolean isDone = true;
-        for (List<DeadLetter> letters : byChannel) {
-            String channel = letters.get(0).channel();
-            try {
-                ActionReport report = change(request, letters, ticks.isEmpty() ? query : LetterQuery.of(letters));
-                notices.add("%s in %s: %s.%s".formatted(caption, channel, report.summary(), firstObstacle(report)));
-                isDone &= report.isDone();
-            } catch (OperationFailedException | KafkaException e) {
-                if (byChannel.size() == 1) {
-                    throw e;
-                }
-                // An error page would hide what has happened in the other channels.
-                notices.add("%s in %s failed: %s.".formatted(caption, channel, e.getMessage()));
-                isDone = false;
-            }
-        }
-        return new Routes.ActionResult(
-                ticks.isEmpty() ? Ui.address("dead-letters", Map.of()) : query.listAddress(),
-                String.join(" ", notices),
-                isDone);
+        String list = origin.orElse(ticks.isEmpty() ? Ui.address("dead-letters", Map.of()) : query.listAddress());
+        String target = byChannel.stream()
+                .map(letters -> String.join(" ", (ticks.isEmpty() ? query : LetterQuery.of(letters)).command()))
+                .collect(Collectors.joining("; "));
+        return change(request, byChannel, target, list);
     }
 
-    /** Changes dead letters of one channel, and records that in the operators' log. */
-    private ActionReport change(Request request, List<DeadLetter> letters, LetterQuery target) {
-        String channel = letters.get(0).channel();
-        // A row that fails again keeps its letter id, but leaves the window.
-        DeadLetterFilter exact = DeadLetterFilter.of(letters).failedIn(failureTimes(letters));
+    /** Changes the dead letters of each channel, and writes one entry to the operators' log. */
+    private Routes.ActionResult change(Request request, List<List<DeadLetter>> byChannel, String target, String list) {
         String why = request.parameter("why").orElse("");
-        String result = "failed";
+        List<String> notices = new ArrayList<>();
+        List<String> results = new ArrayList<>();
+        boolean isDone = true;
         try {
-            ActionReport report = operation.apply(
-                    channel,
-                    exact,
-                    new OperatorRequest(UUID.randomUUID().toString(), request.user(), false).because(why));
-            result = channel + ": " + report.summary();
-            return report;
+            for (List<DeadLetter> letters : byChannel) {
+                String channel = letters.get(0).channel();
+                // A row that fails again keeps its letter id, but leaves the window.
+                DeadLetterFilter exact = DeadLetterFilter.of(letters).failedIn(failureTimes(letters));
+                String result = "failed";
+                try {
+                    ActionReport report = operation.apply(
+                            channel,
+                            exact,
+                            new OperatorRequest(UUID.randomUUID().toString(), request.user(), false).because(why));
+                    result = report.summary();
+                    notices.add("%s in %s: %s.%s".formatted(caption, channel, result, firstObstacle(report)));
+                    isDone &= report.isDone();
+                } catch (OperationFailedException | KafkaException e) {
+                    if (byChannel.size() == 1) {
+                        throw e;
+                    }
+                    // An error page would hide what has happened in the other channels.
+                    notices.add("%s in %s failed: %s.".formatted(caption, channel, e.getMessage()));
+                    isDone = false;
+                } finally {
+                    results.add(channel + ": " + result);
+                }
+            }
         } finally {
             new OperatorLog(backend.config())
-                    .record(request.user(), "dlq " + verb, String.join(" ", target.command()), result, why);
+                    .record(request.user(), "dlq " + verb, target, String.join("; ", results), why);
         }
+        return new Routes.ActionResult(list, String.join(" ", notices), isDone);
     }
 
     private static TimeWindow failureTimes(List<DeadLetter> letters) {
@@ -209,9 +221,7 @@ record LetterAction(Backend backend, String verb, String caption, String effect,
                 .filter(row -> !row.outcome().isDone())
                 .findFirst()
                 .map(row -> " Row %s is unchanged (%s)."
-                        .formatted(
-                                row.letter().rowId(),
-                                row.because().isEmpty() ? row.label() : row.because()))
+                        .formatted(row.letter().rowId(), row.because().isEmpty() ? row.label() : row.because()))
                 .orElse("");
     }
 

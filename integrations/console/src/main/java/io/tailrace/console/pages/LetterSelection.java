@@ -86,8 +86,15 @@ record LetterSelection(
         return div(Ui.when(missing > 0, Ui.notice(Ui.Tone.WARN, text(warning))));
     }
 
-    DomContent backToList() {
-        return p(a("Back to the list").withHref(query.listAddress()));
+    /** Whether the operator means certain rows: ticked ones, those of an id, or the only one that matches. */
+    boolean isOfChosenRows() {
+        int count = groups().stream().mapToInt(Group::count).sum();
+        return count == 1
+                || (count > 1 && (query.ticks().isPresent() || query.get("id").isPresent()));
+    }
+
+    static DomContent backToList(String address) {
+        return p(a("Back to the list").withHref(address));
     }
 
     List<Group> groups() {

@@ -19,7 +19,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 
-/** Draws dead letters one by one: in their list, and below the preview of an action on the ticked ones. */
+/** Draws dead letters one by one: in their list, and below the preview of an action on chosen ones. */
 record LetterTable(TailraceConfig config, LetterSelection selection) {
 
     /** One page of the list, with a checkbox and the actions for each dead letter. */
@@ -31,6 +31,7 @@ record LetterTable(TailraceConfig config, LetterSelection selection) {
                                 selectAll,
                                 List.of("Select", "Row", "Key", "Tenant", "Cause", "Failed", "Actions"),
                                 letters,
+                                LetterTicks::digest,
                                 letter -> List.of(
                                         LetterTicks.checkbox(letter),
                                         row(letter),
@@ -43,9 +44,9 @@ record LetterTable(TailraceConfig config, LetterSelection selection) {
                 .withClass("letters");
     }
 
-    /** Is empty unless the selection comes from ticks. */
-    DomContent ticked() {
-        if (selection.query().ticks().isEmpty()) {
+    /** Is empty unless the selection {@linkplain LetterSelection#isOfChosenRows is of chosen rows}. */
+    DomContent chosen() {
+        if (!selection.isOfChosenRows()) {
             return text("");
         }
         return div(
@@ -53,6 +54,7 @@ record LetterTable(TailraceConfig config, LetterSelection selection) {
                         Ui.table(
                                 List.of("Row", "Key", "Tenant", "Cause", "Failed"),
                                 selection.letters(),
+                                LetterTicks::digest,
                                 letter -> List.of(
                                         row(letter),
                                         key(letter),

@@ -70,20 +70,17 @@ record LetterTicks(Set<String> digests) {
                 .toList();
     }
 
-    private static String digest(DeadLetter letter) {
+    static String digest(DeadLetter letter) {
         return Sha256.hex(letter.channel() + "\n" + letter.letterId()).substring(0, DIGITS);
     }
 
-    /** Its topic makes a refresh replace it, so that a tick never passes to another dead letter. */
     static DomContent checkbox(DeadLetter letter) {
-        String digest = digest(letter);
         String key = letter.orderingKey().map(", "::concat).orElse("");
         String description =
                 "Select %s%s, row %s in %s".formatted(letter.name(), key, letter.rowId(), letter.channel());
         return label(input().withType("checkbox")
-                .withName(CHECKBOX + digest)
+                .withName(CHECKBOX + digest(letter))
                 .attr("form", FORM)
-                .attr("data-topic", digest)
                 .attr("aria-label", SafeText.whole(description)));
     }
 

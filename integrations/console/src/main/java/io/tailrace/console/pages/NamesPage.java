@@ -148,6 +148,10 @@ public final class NamesPage {
                         all -> Ui.table(
                                 List.of("Name", "Channel", "State", "Waiting", "Since", "By", "Why", "Actions"),
                                 all,
+                                paused -> List.of(
+                                        paused.channel(),
+                                        paused.pause().name(),
+                                        paused.pause().kind()),
                                 paused -> cells(visit, source, paused),
                                 "No name is paused, broken or without a handler. The rows of a paused name wait, and keep their attempts.")),
                 visit.readOnly() ? text("") : div(h2("Pause a name"), pause).withClasses("card", "decision"),
@@ -165,7 +169,14 @@ public final class NamesPage {
         String none = all.isEmpty()
                 ? "Not known yet."
                 : "No limit was found. Executors declare them from the section limits of their configuration, and this console's role must be allowed to read them.";
-        return div(h2("Limits"), Ui.table(columns, all.orElse(List.of()), NamesPage::limitCells, none));
+        return div(
+                h2("Limits"),
+                Ui.table(
+                        columns,
+                        all.orElse(List.of()),
+                        limit -> List.of(limit.channel(), limit.name()),
+                        NamesPage::limitCells,
+                        none));
     }
 
     private static List<DomContent> limitCells(LimitView.Limit limit) {

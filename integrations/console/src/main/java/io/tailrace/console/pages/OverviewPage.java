@@ -89,16 +89,18 @@ public final class OverviewPage {
                 .withClasses("notice", tone(concern).cssClass());
     }
 
-    /** By the topic, the script notices that another concern has moved to this place, and does not unfold it. */
+    /** A concern stays the same when its count changes, but a digit of a name tells two concerns apart. */
     private DomContent other(Concern concern) {
-        String subject = concern.title().subject().replaceAll("[\\d,]", "");
-        return details(summary(h3(line(concern.title()))), explanation(concern), nextStep(concern, "button"))
-                .attr("data-topic", concern.kind().text() + " " + subject)
+        String subject = concern.title().subject().replaceAll("(?<![\\w.-])[\\d,]+", "");
+        return Ui.item(List.of(concern.kind(), subject), details())
+                .with(summary(h3(line(concern.title()))), explanation(concern), nextStep(concern, "button"))
                 .withClasses("concern", tone(concern).cssClass());
     }
 
     private DomContent explanation(Concern concern) {
-        return each(ul().with(concern.details().stream().map(detail -> li(line(detail)))), p(concern.remedy()));
+        return each(
+                ul().with(concern.details().stream().map(detail -> Ui.item(detail.subject(), li(line(detail))))),
+                p(concern.remedy()));
     }
 
     /** A button for the page on which the remedy is applied, if there is one, and the command that helps. */

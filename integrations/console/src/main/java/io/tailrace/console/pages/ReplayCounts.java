@@ -34,6 +34,7 @@ final class ReplayCounts {
                 Ui.table(
                         List.of("Rows", "Not replayed because"),
                         counts.entrySet(),
+                        Map.Entry::getKey,
                         cause -> List.of(text(Ui.number(cause.getValue())), text(cause.getKey())),
                         ""));
     }

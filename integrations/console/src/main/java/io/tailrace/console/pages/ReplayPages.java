@@ -142,6 +142,7 @@ public final class ReplayPages {
         return Ui.table(
                 List.of("Replay", "State", "Rows", "Started", "By", "Why"),
                 jobs,
+                ReplayJob::id,
                 job -> List.of(
                         each(
                                 Ui.link(job.selection().summary(), "replays", Map.of("id", job.id())),
@@ -164,7 +165,8 @@ public final class ReplayPages {
         // An action returns to all the replays that this page shows.
         Map<String, String> id =
                 Map.of("id", job.id(), "replays", visit.request().required("id"));
-        return section(
+        return Ui.item(job.id(), section())
+                .with(
                         h2(job.selection().summary() + (job.request().strict() ? " (strict)" : "")),
                         p(job.selection().details(visit.zone())).withClass("muted"),
                         Ui.notice(tone(job), badge(job), text(" " + advice(job))),
@@ -224,6 +226,7 @@ public final class ReplayPages {
                         Ui.table(
                                 List.of("Row", "Error", "Now"),
                                 rows,
+                                row -> List.of(row.id(), row.source()),
                                 row -> List.of(
                                         Ui.rowLink(row.id()),
                                         text(SafeText.singleLine(row.error())),
@@ -295,6 +298,7 @@ public final class ReplayPages {
     }
 
     private static DomContent links(String title, List<String> ids) {
-        return when(!ids.isEmpty(), each(h3(title), ul().with(ids.stream().map(id -> li(Ui.rowLink(id))))));
+        return when(
+                !ids.isEmpty(), each(h3(title), ul().with(ids.stream().map(id -> Ui.item(id, li(Ui.rowLink(id)))))));
     }
 }

@@ -52,7 +52,7 @@ record ReplayPreviewPage(Backend backend, ReplayJobs jobs) {
         TimeFields times = new TimeFields(request, now);
         LetterSelection selection = LetterSelection.read(backend, visit, times);
         boolean isTicked = query.ticks().isPresent();
-        DomContent back = when(isTicked, selection.backToList());
+        DomContent back = when(isTicked, LetterSelection.backToList(query.listAddress()));
         if (isTicked && selection.letters().isEmpty()) {
             return Page.still(TITLE, List.of(), Ui.empty(selection.emptyMessage()), back);
         }
@@ -71,7 +71,7 @@ record ReplayPreviewPage(Backend backend, ReplayJobs jobs) {
                         selection.missingTicks(),
                         invalidRows(selection),
                         content(visit, query, previews.channels()),
-                        new LetterTable(backend.config(), selection).ticked(),
+                        new LetterTable(backend.config(), selection).chosen(),
                         back))
                 .orElseGet(() -> Page.live(
                         TITLE,

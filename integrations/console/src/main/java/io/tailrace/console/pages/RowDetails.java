@@ -52,25 +52,29 @@ final class RowDetails {
     DomContent show(Visit visit, Story story, String id, RowTrace.Row row) {
         Stream<DomContent> headers = row.headers().entrySet().stream()
                 .map(header -> Ui.fact(header.getKey(), header(header.getKey(), header.getValue())));
-        return div(
-                h2(Ui.name(row.name())),
-                dl(Ui.fact("Id", code(id)), Ui.fact("Source", text(row.source())), Ui.fact("Key", keyLink(row.key())))
-                        .with(Stream.ofNullable(row.headers().get(HeaderName.CE_TENANTID.key()))
-                                .map(tenant -> Ui.fact("Tenant", Ui.tenantLink(tenant))))
-                        .withClass("facts"),
-                div(each(row.deliveries(), delivery -> card(visit, story, id, row.source(), delivery)))
-                        .withClass("cards"),
-                h2("Payload"),
-                row.payload()
-                        .map(RowDetails::payload)
-                        .orElse(
-                                p("Payload, application headers and full errors are hidden. Set console.show-payloads to show them.")
-                                        .withClass("muted")),
-                h2("Headers"),
-                dl(each(headers)).withClass("card"));
+        return Ui.item(List.of(row.source(), row.name()), div())
+                .with(
+                        h2(Ui.name(row.name())),
+                        dl(
+                                        Ui.fact("Id", code(id)),
+                                        Ui.fact("Source", text(row.source())),
+                                        Ui.fact("Key", keyLink(row.key())))
+                                .with(Stream.ofNullable(row.headers().get(HeaderName.CE_TENANTID.key()))
+                                        .map(tenant -> Ui.fact("Tenant", Ui.tenantLink(tenant))))
+                                .withClass("facts"),
+                        div(each(row.deliveries(), delivery -> card(visit, story, id, row, delivery)))
+                                .withClass("cards"),
+                        h2("Payload"),
+                        row.payload()
+                                .map(RowDetails::payload)
+                                .orElse(
+                                        p("Payload, application headers and full errors are hidden. Set console.show-payloads to show them.")
+                                                .withClass("muted")),
+                        h2("Headers"),
+                        dl(each(headers)).withClass("card"));
     }
 
-    private DomContent card(Visit visit, Story story, String id, String source, RowTrace.Delivery delivery) {
+    private DomContent card(Visit visit, Story story, String id, RowTrace.Row row, RowTrace.Delivery delivery) {
         RowProgress progress = delivery.progress();
         String tone = tone(progress.state()).cssClass();
         String title = switch (delivery.channel()) {
@@ -79,13 +83,14 @@ final class RowDetails {
             default -> "Subscription " + delivery.channel();
         };
         DomContent steps = each(IntStream.range(0, delivery.steps().size()).mapToObj(i -> step(delivery.steps(), i)));
-        return div(h3(title), ol(steps, li(state(progress)).withClass(tone)).withClass("timeline"))
+        return Ui.item(delivery.channel(), div())
+                .with(h3(title), ol(steps, li(state(progress)).withClass(tone)).withClass("timeline"))
                 .condWith(!progress.error().isEmpty(), exact(progress.error()))
                 .with(delivery.queue().stream().map(key -> queue(id, key)))
                 .condWith(
                         story.mainTroubles().stream()
                                 .noneMatch(each -> each.line().delivery().equals(delivery)),
-                        actions(visit, id, source, delivery))
+                        actions(visit, id, row, delivery))
                 .withClasses("card", tone);
     }
 
@@ -100,7 +105,7 @@ final class RowDetails {
                 .with(Ui.fact("Key waits since", Ui.time(key.head().since())), Ui.fact("Behind the head", behind(key)));
     }
 
-    DomContent actions(Visit visit, String id, String source, RowTrace.Delivery delivery) {
+    DomContent actions(Visit visit, String id, RowTrace.Row row, RowTrace.Delivery delivery) {
         RowState state = delivery.progress().state();
         var actions = div().withClass("actions");
         delivery.letterId().filter(any -> !visit.readOnly()).ifPresent(letter -> {
@@ -114,8 +119,8 @@ final class RowDetails {
                 && !visit.readOnly()
                 && !delivery.progress().detail().endsWith(CancelRequests.NOTE)) {
             actions.with(backend.config().eachSource().stream()
-                    .filter(config -> config.ceSource().equals(source))
-                    .map(config -> changeLink(id, config.source().name(), delivery.channel(), state)));
+                    .filter(config -> config.ceSource().equals(row.source()))
+                    .map(config -> changeLink(id, row.key(), config.source().name(), delivery.channel(), state)));
         }
         return actions.condWith(
                         state == RowState.PAUSED,
@@ -125,7 +130,8 @@ final class RowDetails {
                         a("See the limits").withHref("./names").withClass("button"));
     }
 
-    private static DomContent changeLink(String id, String source, String channel, RowState state) {
+    private static DomContent changeLink(
+            String id, Optional<String> key, String source, String channel, RowState state) {
         if (channel.equals(Topics.COMMANDS)) {
             return a(CommandPages.changes(state))
                     .withHref(Ui.address("command", Map.of("id", id, "source", source)))
@@ -133,7 +139,18 @@ final class RowDetails {
         }
         return a(state == RowState.RETRYING ? "Run now or cancel" : "Cancel…")
                 .withHref(Ui.address(
-                        "command", Map.of("id", id, "source", source, "channel", channel, "state", state.text())))
+                        "command",
+                        Map.of(
+                                "id",
+                                id,
+                                "source",
+                                source,
+                                "channel",
+                                channel,
+                                "state",
+                                state.text(),
+                                "key",
+                                key.orElse(""))))
                 .withClass("button");
     }
 

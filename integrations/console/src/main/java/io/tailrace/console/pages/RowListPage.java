@@ -88,7 +88,12 @@ final class RowListPage {
         Request request = visit.request();
         return div(
                 RowDetails.gaps(list.gaps()),
-                Ui.table(COLUMNS, list.rows(), row -> cells(request, row), list.whenEmpty()),
+                Ui.table(
+                        COLUMNS,
+                        list.rows(),
+                        row -> List.of(row.source(), row.kind(), row.id()),
+                        row -> cells(request, row),
+                        list.whenEmpty()),
                 p().withClass("actions")
                         .condWith(request.parameter("after").isPresent(), pageLink(request, "Newest", ""))
                         .with(list.next().stream().map(cursor -> pageLink(request, "Older", cursor))),

@@ -111,7 +111,11 @@ public final class RowPages {
                 Paging.show(
                         request,
                         all.keys(),
-                        page -> Ui.table(columns, page, waiting -> cells(request, waiting), none)));
+                        page -> Ui.table(columns, page, RowPages::identity, waiting -> cells(request, waiting), none)));
+    }
+
+    private static Object identity(WaitingKey key) {
+        return List.of(key.channel(), key.source(), key.key().orElse(key.head().id()));
     }
 
     private static List<DomContent> cells(Request request, WaitingKey key) {

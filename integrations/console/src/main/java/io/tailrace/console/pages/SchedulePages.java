@@ -84,6 +84,7 @@ public final class SchedulePages {
                 all -> div(Ui.table(
                                 List.of("Name", "Command", "When", "State", "Next", "Last run", "Last success"),
                                 all,
+                                ScheduleInfo::name,
                                 schedule -> cells(source, schedule),
                                 "There are no schedules. Declare one in the configuration file, in SQL or in Java."))
                         .condWith(
@@ -196,6 +197,7 @@ public final class SchedulePages {
                 all -> Ui.table(
                         List.of("Due", "Started by", "Status", "Finished", "Id"),
                         all,
+                        OccurrenceInfo::command,
                         run -> List.of(
                                 Ui.time(run.dueAt()),
                                 text(run.manual() ? "operator" : "schedule"),

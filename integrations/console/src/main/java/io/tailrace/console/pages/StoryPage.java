@@ -97,7 +97,9 @@ final class StoryPage {
                                 !story.similarKeys().isEmpty(),
                                 each(
                                         h2("Keys that contain this text"),
-                                        ul(each(story.similarKeys(), key -> li(sameSearch(visit, key)))))),
+                                        ul(each(
+                                                story.similarKeys(),
+                                                key -> Ui.item(key, li(sameSearch(visit, key))))))),
                 p(
                                 text(coverage.describe(visit.zone()) + " "),
                                 Ui.when(

@@ -27,6 +27,7 @@ import j2html.tags.ContainerTag;
 import j2html.tags.DomContent;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 
@@ -84,7 +85,8 @@ final class StoryView {
 
     private DomContent trouble(StuckRow trouble) {
         Story.Line line = trouble.line();
-        return section(
+        return Ui.item(identity(line), section())
+                .with(
                         div(h2(a(Ui.name(trouble.subject())).withHref(address(line))), p(line.outcome()))
                                 .condWith(!trouble.error().isEmpty(), p(code(trouble.error())))
                                 .with(trouble.deadSince().stream().map(at -> p(text("Dead since "), Ui.time(at))))
@@ -92,9 +94,13 @@ final class StoryView {
                                         .map(at -> p(text("Next try at "), Ui.time(at)))),
                         div(
                                 p(trouble.remedy()),
-                                rowDetails.actions(visit, line.id(), line.row().source(), line.delivery()),
+                                rowDetails.actions(visit, line.id(), line.row(), line.delivery()),
                                 code(ShellText.commandLine(trouble.command())).withClass("shell")))
                 .withClasses("stuck", tone(line).cssClass());
+    }
+
+    private static Object identity(Story.Line line) {
+        return List.of(line.id(), line.row().source(), line.delivery().channel());
     }
 
     private DomContent head() {
@@ -145,7 +151,8 @@ final class StoryView {
         String took = line.duration(story.readAt())
                 .map(time -> DurationText.of(time) + (line.isUnderWay() ? " so far" : ""))
                 .orElse("");
-        return li(
+        return Ui.item(identity(line), li())
+                .with(
                         div(
                                         a(Ui.key(line.title().isEmpty() ? line.id() : line.title()))
                                                 .withHref(address(line)),

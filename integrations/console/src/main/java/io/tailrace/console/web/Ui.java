@@ -21,10 +21,13 @@ import static j2html.TagCreator.thead;
 import static j2html.TagCreator.tr;
 
 import io.tailrace.contract.SafeText;
+import io.tailrace.contract.record.Sha256;
 import io.tailrace.operations.ShellText;
 import io.tailrace.operations.TimeText;
 import j2html.TagCreator;
 import j2html.tags.DomContent;
+import j2html.tags.Tag;
+import j2html.tags.specialized.TrTag;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -49,6 +52,7 @@ public final class Ui {
     public static final int MAX_COUNT = 10_000;
 
     private static final int MAX_KEY_LENGTH = 40;
+    private static final int TOPIC_DIGITS = 16;
 
     /** A table has room for a key and a tenant of this length on one line. */
     private static final int SHORT_KEY_LENGTH = 20;
@@ -125,10 +129,28 @@ public final class Ui {
         return div(content).withClasses("notice", tone.cssClass());
     }
 
-    /** A table that becomes a list of cards on a narrow screen. */
+    /**
+     * Marks an item of a list by what it shows. A refresh then keeps the item's element, with its focus, its tick and its
+     * open details, wherever the item moves.
+     *
+     * @param identity has a text that is the same in each refresh, and that no other item of the list has
+     */
+    public static <T extends Tag<T>> T item(Object identity, T element) {
+        return element.attr("data-topic", Sha256.hex(identity.toString()).substring(0, TOPIC_DIGITS));
+    }
+
+    /**
+     * A table that becomes a list of cards on a narrow screen.
+     *
+     * @param identity of a row, as for an {@link #item}
+     */
     public static <T> DomContent table(
-            List<String> columns, Collection<T> rows, Function<T, List<DomContent>> cells, String whenEmpty) {
-        return table(TagCreator.text(columns.get(0)), columns, rows, cells, whenEmpty);
+            List<String> columns,
+            Collection<T> rows,
+            Function<T, Object> identity,
+            Function<T, List<DomContent>> cells,
+            String whenEmpty) {
+        return table(TagCreator.text(columns.get(0)), columns, rows, identity, cells, whenEmpty);
     }
 
     /** @param firstHeading stands in place of the first column's name */
@@ -136,6 +158,7 @@ public final class Ui {
             DomContent firstHeading,
             List<String> columns,
             Collection<T> rows,
+            Function<T, Object> identity,
             Function<T, List<DomContent>> cells,
             String whenEmpty) {
         if (rows.isEmpty()) {
@@ -144,10 +167,12 @@ public final class Ui {
         return TagCreator.table(
                 thead(tr(th(firstHeading).attr("scope", "col"))
                         .with(columns.stream().skip(1).map(column -> th(column).attr("scope", "col")))),
-                tbody().with(rows.stream()
-                        .map(cells)
-                        .map(row -> tr().with(IntStream.range(0, row.size())
-                                .mapToObj(i -> td(div(row.get(i))).attr("data-label", columns.get(i)))))));
+                tbody().with(rows.stream().map(row -> item(identity.apply(row), row(columns, cells.apply(row))))));
+    }
+
+    private static TrTag row(List<String> columns, List<DomContent> cells) {
+        return tr().with(IntStream.range(0, cells.size())
+                .mapToObj(i -> td(div(cells.get(i))).attr("data-label", columns.get(i))));
     }
 
     public static DomContent when(boolean condition, DomContent content) {

@@ -104,10 +104,13 @@ class DeadLetterPagesTest {
         write("events", 1, 2, n -> "failed");
         write("events", 3, 4, n -> "failed");
 
-        String confirmation = get(submit("discard", outdated, "Nothing was changed"));
+        String again = submit("discard", outdated, "Nothing was changed");
+        String confirmation = get(again);
         assertThat(confirmation).contains("Discard 3 dead letters");
+        String otherTab = get(again);
         submit("discard", confirmation, "3 discarded");
-        submit("discard", confirmation, "Nothing was changed");
+        submit("discard", confirmation, "3 discarded");
+        submit("discard", otherTab, "Nothing was changed");
 
         String rest = get("letters");
         assertThat(rows(rest)).containsExactly(3);
@@ -125,7 +128,10 @@ class DeadLetterPagesTest {
 
         String south = follow(get("dead-letters"), "<span> south");
         assertThat(south).contains("2 dead letters", "--tenant &#x27; south&#x27;");
-        submit("discard", follow(south, "Discard…"), "2 discarded");
+        assertThat(submit("discard", follow(south, "Discard…"), "2 discarded"))
+                .startsWith("./dead-letters?")
+                .endsWith("tenant=+south");
+        assertThat(get("discard?channel=events&from=./names")).contains("href=\"./letters?channel=events\">Back");
 
         assertThat(rows(get("letters"))).containsExactly(0, 2, 4);
         assertThat(rows(get("letters?tenant=north"))).containsExactly(0, 2, 4);
@@ -169,9 +175,10 @@ class DeadLetterPagesTest {
                         each -> each.channel() + " " + each.filter().rowIds().size())
                 .containsExactly("events 1", "billing 1");
 
-        String next = submit("discard", get(tick("discard", list, 1, 3)), "1 discarded. Discard in billing: 1 discarded.");
+        String next =
+                submit("discard", get(tick("discard", list, 1, 3)), "1 discarded. Discard in billing: 1 discarded.");
         assertThat(causes(get(next))).containsExactly("events 0", "events 2", "billing 1");
-        assertThat(get("log")).containsSubsequence("--channel billing --id row-0~", "--channel events --id row-0~");
+        assertThat(get("log")).containsSubsequence("--channel events --id row-0~", "; --channel billing --id row-0~");
     }
 
     @Test
@@ -219,9 +226,10 @@ class DeadLetterPagesTest {
             assertThat(page).contains("1 of the 3 selected dead letters is no longer in the list");
             assertThat(rows(page)).containsExactly(0, 2);
         });
+        String otherTab = get(tick("discard", list, 0, 2));
         submit("discard", confirmation, "2 discarded");
 
-        submit("discard", confirmation, "Nothing was changed");
+        submit("discard", otherTab, "Nothing was changed");
         assertThat(get(tick("replay", list, 0, 1, 2)))
                 .contains("None of the selected dead letters is in the list any more")
                 .doesNotContain("Start replay");
@@ -278,7 +286,7 @@ class DeadLetterPagesTest {
         return Pattern.compile("type=\"hidden\" name=\"(\\w+)\" value=\"([^\"]*)\"")
                 .matcher(page)
                 .results()
-                .collect(Collectors.toMap(field -> field.group(1), field -> field.group(2)));
+                .collect(Collectors.toMap(field -> field.group(1), field -> field.group(2).replace("&amp;", "&")));
     }
 
     private Response request(String address) {

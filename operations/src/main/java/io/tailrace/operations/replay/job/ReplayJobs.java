@@ -1,6 +1,5 @@
 package io.tailrace.operations.replay.job;
 
-import java.time.ZoneOffset;
 import io.tailrace.broker.client.BackgroundTasks;
 import io.tailrace.contract.BackgroundLoop;
 import io.tailrace.contract.Daemons;
@@ -19,6 +18,7 @@ import io.tailrace.operations.replay.job.ReplayJob.State;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -158,8 +158,8 @@ public final class ReplayJobs implements AutoCloseable {
                     request, selection, clock.instant(), clock.instant(), State.RUNNING, "", progress, false);
         });
         String ids = selection.filter().rowIds().stream().sorted().collect(Collectors.joining(" "));
-        String target =
-                "replay %s of %s".formatted(job.id(), selection.describe(ZoneOffset.UTC)) + (ids.isEmpty() ? "" : ": " + ids);
+        String target = "replay %s of %s".formatted(job.id(), selection.describe(ZoneOffset.UTC))
+                + (ids.isEmpty() ? "" : ": " + ids);
         log.record(operator, "dlq replay --steps", target, "started with " + total + " dead letters", why);
         return job;
     }
