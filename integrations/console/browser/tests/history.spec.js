@@ -8,6 +8,7 @@ test('the history leads from the day to the dead letters of a name', async ({pag
   await link(page, 'Day').click();
   await expect(commandLine(page)).toHaveText('tailrace history --since 24h');
   await expect(link(rows(page, 'crm.sync'), '60')).toBeVisible();
+  await expect(rows(page, 'crm.sync').locator('[data-label="Duration (mean / max)"]')).toHaveText(/\d.* \/ .*\d/);
   await photograph(page, 'history');
 
   await link(page, 'crm.sync').click();

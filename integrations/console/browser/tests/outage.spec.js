@@ -1,7 +1,8 @@
 // Runs after all other tests, because it stops their database.
 import {spawn} from 'node:child_process';
 import fs from 'node:fs';
-import {button, expect, menu, open, photograph, rows, tab, test} from '../support/fixtures.js';
+import {button, expect, menu, notice, open, photograph, rows, tab, test} from '../support/fixtures.js';
+import {freePorts, startConsole} from '../support/processes.js';
 import {sql} from '../support/shop.js';
 
 /** Stops the PostgreSQL of this run as a crash would. Returns a function that starts it again. */
@@ -49,4 +50,29 @@ test('while the database is down, pages say so and show what is known', async ({
     await restart();
   }
   await expect(main).not.toContainText('Some data is missing or old');
+});
+
+test('a console that has never reached Kafka pauses a subscription, and denies none', async ({browse}) => {
+  const file = `${process.env.SHOP_DIRECTORY}/without-kafka.yml`;
+  const settings = JSON.parse(fs.readFileSync(`${process.env.SHOP_DIRECTORY}/writable.yml`, 'utf8'));
+  const [unused] = await freePorts(1);
+  fs.writeFileSync(file, JSON.stringify({...settings, kafka: {'bootstrap-servers': `127.0.0.1:${unused}`}}));
+  await sql("INSERT INTO tailrace.subscription_start VALUES ('vet-roster', 'visits.*', now(), false)");
+  const server = await startConsole(file);
+  try {
+    const page = await browse(null, {baseURL: server.url});
+    await page.goto('names');
+    await page.getByLabel('Channel').selectOption('vet-roster');
+    await page.getByLabel(/^Name/).fill('*');
+    await button(page, 'Pause').click();
+    await expect(notice(page)).toContainText('vet-roster * is paused');
+    await expect(button(rows(page, 'vet-roster'), 'Resume')).toBeVisible();
+    await expect(page.getByRole('main')).toContainText('the subscriptions of applications cannot be read');
+
+    await page.goto('letters?channel=vet-roster');
+    await expect(page.getByRole('main')).toContainText("Kafka has not said whether there is a subscription 'vet-roster'");
+    await page.close();
+  } finally {
+    await server.stop();
+  }
 });

@@ -33,6 +33,8 @@ public enum Discovery {
     /** Adds only those that an executor runs now, so that a removed one is neither judged nor changed. */
     RUNNING;
 
+    public static final String UNREADABLE = "the subscriptions of applications cannot be read from Kafka";
+
     private static final Logger LOG = LoggerFactory.getLogger(Discovery.class);
     private static final Duration CALL_TIMEOUT = Duration.ofSeconds(10);
 
@@ -59,7 +61,7 @@ public enum Discovery {
         } catch (InterruptException stopping) {
             throw stopping;
         } catch (KafkaException e) {
-            throw new OperationFailedException("the subscriptions of applications cannot be read from Kafka", e);
+            throw new OperationFailedException(UNREADABLE, e);
         }
     }
 

@@ -7,6 +7,7 @@ import io.tailrace.cli.output.VerbFailedException;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.operations.Discovery;
+import io.tailrace.operations.TypedText;
 import io.tailrace.runtime.config.ConfigFile;
 import io.tailrace.runtime.config.InvalidConfigException;
 import java.nio.file.Files;
@@ -206,7 +207,7 @@ public class ConfigOption {
     /** Splits a comma-separated option value, without blank and repeated items. */
     public static List<String> splitList(String list) {
         return Arrays.stream(list.split(","))
-                .map(String::strip)
+                .map(TypedText::trim)
                 .filter(item -> !item.isEmpty())
                 .distinct()
                 .toList();

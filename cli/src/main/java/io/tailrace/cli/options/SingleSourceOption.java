@@ -17,6 +17,7 @@ public final class SingleSourceOption extends ConfigOption {
     @Option(
             names = "--source",
             paramLabel = "<name>",
+            converter = NameConverter.class,
             description = "The name of the source, if there are several. A source's name defaults to the name"
                     + " of its database.")
     private @Nullable String name;

@@ -1,5 +1,6 @@
 package io.tailrace.cli.output;
 
+import java.util.Optional;
 import java.util.function.Supplier;
 
 /** Thrown for invalid command-line arguments that the parser cannot detect. */
@@ -9,6 +10,12 @@ public final class UsageError extends RuntimeException {
 
     public UsageError(String message) {
         super(message);
+    }
+
+    public static void throwIfPresent(Optional<String> objection) {
+        if (objection.isPresent()) {
+            throw new UsageError(objection.get());
+        }
     }
 
     /** Returns the supplier's value, and converts an {@link IllegalArgumentException} to a usage error. */

@@ -111,7 +111,7 @@ public final class Console implements AutoCloseable {
         if (file != null) {
             return file;
         }
-        backend.refreshConfig(request.parameter("channel"));
+        backend.refreshConfig(request.trimmed("channel"));
         CsrfToken token = CsrfToken.of(request);
         Response response;
         try {
@@ -151,7 +151,9 @@ public final class Console implements AutoCloseable {
                 request.isRefresh() ? Optional.empty() : Optional.ofNullable(notices.remove(token.value()));
         // The menu reads after the page, whose own reads are thus first in line.
         Menu menu = new Menu(new TabCounts(backend, rows, visit)::of);
-        return Response.of(200, "text/html", layout.render(visit, page.apply(visit), menu, notice));
+        Page content = page.apply(visit);
+        backend.failedDiscovery().ifPresent(visit::read);
+        return Response.of(200, "text/html", layout.render(visit, content, menu, notice));
     }
 
     private Response act(Request request, CsrfToken token) {

@@ -4,6 +4,7 @@ import io.tailrace.broker.deadletter.DeadLetterIds;
 import io.tailrace.contract.name.NamePattern;
 import io.tailrace.operations.OperationFailedException;
 import io.tailrace.operations.TimeWindow;
+import io.tailrace.operations.TypedText;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
@@ -24,6 +25,7 @@ import java.util.stream.Stream;
  * @param error an {@link ErrorPattern#id}
  * @param text a part of the row id, name, key, reason, error class or error summary, in any case
  * @param tenant an exact {@code tenant_id}, which a dead letter without a tenant never matches
+ * @param isSearch whether the key and the tenant also match without their outer blanks; never for an action
  */
 public record DeadLetterFilter(
         Set<String> rowIds,
@@ -35,7 +37,8 @@ public record DeadLetterFilter(
         TimeWindow failed,
         Optional<String> error,
         Optional<String> text,
-        Optional<String> tenant) {
+        Optional<String> tenant,
+        boolean isSearch) {
 
     public static final DeadLetterFilter ALL =
             new DeadLetterFilter(Set.of(), Optional.empty(), Optional.empty(), Optional.empty(), Integer.MAX_VALUE);
@@ -68,35 +71,56 @@ public record DeadLetterFilter(
                 TimeWindow.UNBOUNDED,
                 Optional.empty(),
                 Optional.empty(),
-                Optional.empty());
+                Optional.empty(),
+                false);
     }
 
     public DeadLetterFilter withSources(Set<String> newSources) {
-        return new DeadLetterFilter(rowIds, reason, name, orderingKey, newSources, limit, failed, error, text, tenant);
+        return new DeadLetterFilter(
+                rowIds, reason, name, orderingKey, newSources, limit, failed, error, text, tenant, isSearch);
     }
 
     public DeadLetterFilter withRows(Set<String> newRowIds) {
-        return new DeadLetterFilter(newRowIds, reason, name, orderingKey, sources, limit, failed, error, text, tenant);
+        return new DeadLetterFilter(
+                newRowIds, reason, name, orderingKey, sources, limit, failed, error, text, tenant, isSearch);
     }
 
     public DeadLetterFilter withLimit(int newLimit) {
-        return new DeadLetterFilter(rowIds, reason, name, orderingKey, sources, newLimit, failed, error, text, tenant);
+        return new DeadLetterFilter(
+                rowIds, reason, name, orderingKey, sources, newLimit, failed, error, text, tenant, isSearch);
     }
 
     public DeadLetterFilter failedIn(TimeWindow window) {
-        return new DeadLetterFilter(rowIds, reason, name, orderingKey, sources, limit, window, error, text, tenant);
+        return new DeadLetterFilter(
+                rowIds, reason, name, orderingKey, sources, limit, window, error, text, tenant, isSearch);
     }
 
     public DeadLetterFilter withError(Optional<String> errorId) {
-        return new DeadLetterFilter(rowIds, reason, name, orderingKey, sources, limit, failed, errorId, text, tenant);
+        return new DeadLetterFilter(
+                rowIds, reason, name, orderingKey, sources, limit, failed, errorId, text, tenant, isSearch);
     }
 
     public DeadLetterFilter withText(Optional<String> part) {
-        return new DeadLetterFilter(rowIds, reason, name, orderingKey, sources, limit, failed, error, part, tenant);
+        return new DeadLetterFilter(
+                rowIds, reason, name, orderingKey, sources, limit, failed, error, part, tenant, isSearch);
     }
 
     public DeadLetterFilter withTenant(Optional<String> id) {
-        return new DeadLetterFilter(rowIds, reason, name, orderingKey, sources, limit, failed, error, text, id);
+        return new DeadLetterFilter(
+                rowIds, reason, name, orderingKey, sources, limit, failed, error, text, id, isSearch);
+    }
+
+    public DeadLetterFilter asSearch() {
+        // Any other filter stays equal to itself, for the caches that are keyed by it.
+        return orderingKey.isEmpty() && tenant.isEmpty()
+                ? this
+                : new DeadLetterFilter(
+                        rowIds, reason, name, orderingKey, sources, limit, failed, error, text, tenant, true);
+    }
+
+    /** Returns why an action is refused if this filter matches no dead letter. */
+    public Optional<String> objection() {
+        return TypedText.objection(name, orderingKey, tenant);
     }
 
     public static DeadLetterFilter ofRows(Set<String> rowIds) {
@@ -137,6 +161,8 @@ public record DeadLetterFilter(
         Set<String> candidates = rowIds.stream().map(DeadLetterIds::rowId).collect(Collectors.toSet());
         Optional<NamePattern> pattern = name.map(NamePattern::new);
         boolean isAnyTime = failed.equals(TimeWindow.UNBOUNDED);
+        List<Optional<String>> keys = accepted(orderingKey);
+        List<Optional<String>> tenants = accepted(tenant);
         return letter -> (rowIds.isEmpty()
                         || rowIds.contains(letter.rowId())
                         || (candidates.contains(letter.rowId()) && rowIds.contains(letter.letterId())))
@@ -144,12 +170,16 @@ public record DeadLetterFilter(
                 && (isAnyTime || failed.contains(letter.lastFailure()))
                 && (reason.isEmpty() || reason.get().equals(letter.reason()))
                 && (pattern.isEmpty() || pattern.get().matches(letter.name()))
-                && (orderingKey.isEmpty() || orderingKey.equals(letter.orderingKey()))
-                && (tenant.isEmpty() || tenant.equals(letter.tenant()))
+                && (orderingKey.isEmpty() || keys.contains(letter.orderingKey()))
+                && (tenant.isEmpty() || tenants.contains(letter.tenant()))
                 && (part.isEmpty() || letter.searchText().contains(part))
                 && (error.isEmpty()
                         || error.get().equals(letter.errorId())
                         || error.get().equals(letter.outermostErrorId())
                         || letter.errorIdsWithoutStatus().contains(error.get()));
+    }
+
+    private List<Optional<String>> accepted(Optional<String> typed) {
+        return isSearch ? TypedText.spellings(typed) : List.of(typed);
     }
 }

@@ -117,6 +117,9 @@ public final class Eraser {
         this.found = seen.get() <= maxRows ? survey.counts() : countInSlices((int) (seen.get() / maxRows) + 1);
         names.addAll(found.byName().keySet());
         refuseFor(objections());
+        if (names.isEmpty() && survey.waiting.lanes().isEmpty() && survey.schedules.isEmpty()) {
+            refuseFor(request.target().objections());
+        }
     }
 
     private static long rowsThatFit(TailraceConfig config) {

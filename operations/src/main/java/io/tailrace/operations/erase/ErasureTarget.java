@@ -3,6 +3,7 @@ package io.tailrace.operations.erase;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.name.NamePattern;
+import io.tailrace.operations.TypedText;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -26,6 +27,15 @@ public record ErasureTarget(Optional<String> tenant, Optional<String> key, List<
 
     public ErasureTarget(Optional<String> tenant, Optional<String> key) {
         this(tenant, key, List.of());
+    }
+
+    /** Returns why the target is probably mistyped, given that no row matches it. */
+    List<String> objections() {
+        return Stream.concat(
+                        names.stream().map(name -> TypedText.objectionToName(name.text())),
+                        Stream.of(TypedText.objection(Optional.empty(), key, tenant)))
+                .flatMap(Optional::stream)
+                .toList();
     }
 
     boolean matches(Headers headers) {

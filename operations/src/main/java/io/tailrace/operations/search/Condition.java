@@ -1,5 +1,6 @@
 package io.tailrace.operations.search;
 
+import io.tailrace.operations.TypedText;
 import java.util.Collection;
 import java.util.List;
 import java.util.UUID;
@@ -13,6 +14,11 @@ record Condition(String sql, List<Object> values) {
 
     static Condition of(String sql, Object... values) {
         return new Condition(sql, List.of(values));
+    }
+
+    /** Compares a column with a key or tenant, with and without its outer blanks. */
+    static Condition spelled(String column, String typed) {
+        return new Condition(column + " = ANY (?::text[])", List.<Object>of((Object) TypedText.spellingsForSql(typed)));
     }
 
     /** PostgreSQL hashes a long list only if it is a constant, which a UUID can safely be. */

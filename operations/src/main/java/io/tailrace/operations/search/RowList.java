@@ -69,8 +69,8 @@ public record RowList(
         Condition condition() {
             return Stream.of(
                             name.map(text -> Condition.of("name LIKE ?", new NamePattern(text).like())),
-                            tenant.map(text -> Condition.of("tenant_id = ?", text)),
-                            key.map(text -> Condition.of("ordering_key = ?", text)),
+                            tenant.map(text -> Condition.spelled("tenant_id", text)),
+                            key.map(text -> Condition.spelled("ordering_key", text)),
                             status.map(text -> Condition.of("status = ?", text.toUpperCase(Locale.ROOT))),
                             cursor().map(parts -> Condition.of(
                                     "(written, id) < (?::bigint, ?::uuid)", parts.group(1), parts.group(2))))

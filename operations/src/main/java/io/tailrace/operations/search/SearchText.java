@@ -2,6 +2,7 @@ package io.tailrace.operations.search;
 
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.name.NamePattern;
+import io.tailrace.operations.TypedText;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -33,11 +34,11 @@ final class SearchText {
 
     /** @throws IllegalArgumentException with a message for the operator */
     SearchText(String typed) {
-        if (typed.isBlank() || typed.indexOf(0) >= 0) {
+        if (TypedText.trim(typed).isEmpty() || typed.indexOf(0) >= 0) {
             throw new IllegalArgumentException("Search for an ordering key, a row id, a correlation id or a trace id.");
         }
-        this.text = typed.strip();
-        this.spellings = Stream.of(text, typed).distinct().toList();
+        this.text = TypedText.trim(typed);
+        this.spellings = TypedText.spellings(typed);
         this.traceId = Optional.of(TRACE.matcher(text))
                 .filter(Matcher::matches)
                 .map(found -> found.group(1).toLowerCase(Locale.ROOT));

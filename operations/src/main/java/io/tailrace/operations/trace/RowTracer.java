@@ -6,9 +6,11 @@ import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.operations.OperatorDatabase;
+import io.tailrace.operations.TypedText;
 import io.tailrace.operations.replay.DeadLetterAdmin;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -61,7 +63,10 @@ public final class RowTracer {
      * @param tenant selects the keys in which any waiting row has this tenant
      */
     public WaitingKey.Listing keys(Optional<String> key, Optional<String> tenant) {
-        KeySearch search = new KeySearch(config, letters, key, tenant);
+        return inEachSpelling(key, tenant, this::allKeys);
+    }
+
+    private List<WaitingKey> allKeys(KeySearch search) {
         List<WaitingKey> routed = new ArrayList<>();
         search.gaps.attempt(KeySearch.LANES, () -> routed.addAll(search.inRouter(lanes)));
         List<WaitingKey> all = new ArrayList<>();
@@ -70,8 +75,28 @@ public final class RowTracer {
                     source.name(), () -> all.addAll(search.inTables(source, tables(source), subscriptionLanes)));
         }
         all.addAll(routed);
-        all.sort(WaitingKey.URGENCY);
-        return new WaitingKey.Listing(List.copyOf(all), search.gaps.list());
+        return all;
+    }
+
+    private WaitingKey.Listing inEachSpelling(
+            Optional<String> key, Optional<String> tenant, Function<KeySearch, List<WaitingKey>> read) {
+        List<WaitingKey.Listing> parts = new ArrayList<>();
+        // A key in which both spellings of the tenant wait is found twice.
+        Set<List<?>> seen = new HashSet<>();
+        for (Optional<String> keySpelling : TypedText.spellings(key)) {
+            for (Optional<String> tenantSpelling : TypedText.spellings(tenant)) {
+                KeySearch search = new KeySearch(config, letters, keySpelling, tenantSpelling);
+                List<WaitingKey> keys = read.apply(search).stream()
+                        .filter(each -> seen.add(List.of(
+                                each.channel(),
+                                each.source(),
+                                each.key(),
+                                each.head().id())))
+                        .toList();
+                parts.add(new WaitingKey.Listing(keys, search.gaps.list()));
+            }
+        }
+        return WaitingKey.Listing.merge(parts);
     }
 
     /**
@@ -79,8 +104,7 @@ public final class RowTracer {
      * knows the tenants of a subscription's events, and leaves a gap if it fails.
      */
     public WaitingKey.Listing tableKeys(SourceConfig source, Optional<String> key, Optional<String> tenant) {
-        KeySearch search = new KeySearch(config, letters, key, tenant);
-        return new WaitingKey.Listing(search.inTables(source, tables(source), subscriptionLanes), search.gaps.list());
+        return inEachSpelling(key, tenant, search -> search.inTables(source, tables(source), subscriptionLanes));
     }
 
     /** Reads only the database, so the heads of subscriptions lack their tenant. Throws if it fails. */
@@ -91,8 +115,7 @@ public final class RowTracer {
 
     /** The part of {@link #keys} for events in the router. Throws if Kafka fails. */
     public WaitingKey.Listing eventKeys(Optional<String> key, Optional<String> tenant) {
-        KeySearch search = new KeySearch(config, letters, key, tenant);
-        return new WaitingKey.Listing(search.inRouter(lanes), search.gaps.list());
+        return inEachSpelling(key, tenant, search -> search.inRouter(lanes));
     }
 
     /** Reads no dead letters, so the heads of stopped keys lack their tenant. Throws if Kafka fails. */

@@ -9,6 +9,7 @@ import io.tailrace.contract.redact.SecretMask;
 import io.tailrace.contract.redact.SecretPaths;
 import io.tailrace.operations.OperatorDatabase;
 import io.tailrace.operations.RowState;
+import io.tailrace.operations.TypedText;
 import io.tailrace.operations.WorkTable;
 import io.tailrace.operations.work.CommandInfo.Delivery;
 import io.tailrace.operations.work.CommandInfo.Status;
@@ -105,11 +106,13 @@ public final class CommandAdmin {
 
     /** Returns the matching commands, newest first. */
     public List<CommandInfo> list(Filter filter) {
-        Map<String, String> conditions = new LinkedHashMap<>();
+        Map<String, Object> conditions = new LinkedHashMap<>();
         conditions.put("command_name LIKE ?", likePattern(filter.name()));
         filter.status().ifPresent(status -> conditions.put("status = ?", status.name()));
-        filter.orderingKey().ifPresent(key -> conditions.put("ordering_key = ?", key));
-        filter.tenant().ifPresent(tenant -> conditions.put("tenant_id = ?", tenant));
+        filter.orderingKey()
+                .ifPresent(key -> conditions.put("ordering_key = ANY (?::text[])", TypedText.spellingsForSql(key)));
+        filter.tenant()
+                .ifPresent(tenant -> conditions.put("tenant_id = ANY (?::text[])", TypedText.spellingsForSql(tenant)));
         String selection = "%s ORDER BY created_at DESC, id DESC LIMIT %s"
                 .formatted(String.join(" AND ", conditions.keySet()), filter.limit());
         return select("listing commands", selection, conditions.values().toArray());

@@ -82,6 +82,13 @@ public final class PauseAdmin {
         return pauses;
     }
 
+    /** Returns the channels that have pauses, with the commands first. Not all of them need be configured. */
+    public static List<String> pausedChannels(SourceConfig source, OperatorDatabase reader) {
+        String sql = NamedSql.of(source.tables())
+                .fill("SELECT subscription FROM ${schema.pause} GROUP BY 1 ORDER BY subscription <> ?, 1");
+        return reader.list("listing pauses", sql, row -> row.getString(1), Topics.COMMANDS);
+    }
+
     /** Returns all pauses, sorted by name. */
     public List<Pause> list() {
         return list(new OperatorDatabase(source), "");

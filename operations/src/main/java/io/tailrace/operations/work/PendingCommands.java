@@ -3,6 +3,7 @@ package io.tailrace.operations.work;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.operations.OperatorDatabase;
 import io.tailrace.operations.RowState;
+import io.tailrace.operations.TypedText;
 import io.tailrace.operations.WorkTable;
 import io.tailrace.postgres.Sql;
 import java.sql.ResultSet;
@@ -51,11 +52,11 @@ public final class PendingCommands {
 
     private static final String COUNT = """
             SELECT command_name, state, count(*), min(due_at), clock_timestamp(), is_held, max(failed_runs)
-            FROM (%s) AS c WHERE status = ANY (?::text[]) AND (? OR tenant_id = ?) GROUP BY 1, 2, is_held LIMIT ?""";
+            FROM (%s) AS c WHERE status = ANY (?::text[]) AND (? OR tenant_id = ANY (?::text[])) GROUP BY 1, 2, is_held LIMIT ?""";
 
     private static final String LIST = """
             SELECT id, ordering_key, state, due_at, attempts, tenant_id FROM (%s) AS c WHERE status = 'PENDING'
-              AND command_name = ? AND (? OR ordering_key = ?) AND (? OR tenant_id = ?) AND (? OR state = ?)
+              AND command_name = ? AND (? OR ordering_key = ANY (?::text[])) AND (? OR tenant_id = ANY (?::text[])) AND (? OR state = ?)
             ORDER BY due_at, id LIMIT ?""";
 
     private final SourceConfig source;
@@ -114,8 +115,13 @@ public final class PendingCommands {
 
     private Scan<NameCounts> count(Optional<String> tenant, String statuses) {
         int maxGroups = MAX_NAMES * RowState.values().length * 2 + 1;
-        Scan<NameCounts> ranges =
-                scan(COUNT, PendingCommands::mapCounts, statuses, tenant.isEmpty(), tenant.orElse(""), maxGroups);
+        Scan<NameCounts> ranges = scan(
+                COUNT,
+                PendingCommands::mapCounts,
+                statuses,
+                tenant.isEmpty(),
+                TypedText.spellingsForSql(tenant.orElse("")),
+                maxGroups);
         Map<String, NameCounts> names = new TreeMap<>();
         ranges.items().forEach(range -> names.merge(range.name(), range, NameCounts::plus));
         return new Scan<>(
@@ -129,8 +135,25 @@ public final class PendingCommands {
         return list(name, key, tenant, state, MAX_ROWS);
     }
 
+    /** For an action, which takes the key and the tenant exactly. */
     public Scan<Pending> list(
             String name, Optional<String> key, Optional<String> tenant, Optional<RowState> state, int limit) {
+        return list(name, key.stream().toList(), tenant.stream().toList(), state, limit);
+    }
+
+    /** Like {@link #list}, but also finds the key and the tenant without their outer blanks. */
+    public Scan<Pending> search(
+            String name, Optional<String> key, Optional<String> tenant, Optional<RowState> state, int limit) {
+        return list(
+                name,
+                key.map(TypedText::spellings).orElse(List.of()),
+                tenant.map(TypedText::spellings).orElse(List.of()),
+                state,
+                limit);
+    }
+
+    private Scan<Pending> list(
+            String name, List<String> keys, List<String> tenants, Optional<RowState> state, int limit) {
         Sql.RowMapper<Pending> mapper = row -> new Pending(
                 row.getObject(1, UUID.class),
                 Optional.ofNullable(row.getString(2)),
@@ -143,10 +166,10 @@ public final class PendingCommands {
                 LIST,
                 mapper,
                 name,
-                key.isEmpty(),
-                key.orElse(""),
-                tenant.isEmpty(),
-                tenant.orElse(""),
+                keys.isEmpty(),
+                keys.toArray(String[]::new),
+                tenants.isEmpty(),
+                tenants.toArray(String[]::new),
                 state.isEmpty(),
                 stateText,
                 limit);

@@ -183,7 +183,21 @@ public final class RowActions {
         return call("skip_command", id);
     }
 
-    /** Changes the due time of a pending command. */
+    /**
+     * Returns why an operator's due time is refused: it is over a minute past by the database's clock, so the command
+     * would run at once.
+     */
+    public Optional<String> objectionToDueTime(OffsetDateTime runAt) throws SQLException {
+        OffsetDateTime now =
+                Sql.one(connection, "SELECT clock_timestamp()", row -> row.getObject(1, OffsetDateTime.class));
+        return runAt.isBefore(now.minusMinutes(1))
+                ? Optional.of(
+                        "The due time %s is in the past, so nothing was changed. Give a later time, or run the command now."
+                                .formatted(runAt))
+                : Optional.empty();
+    }
+
+    /** Changes the due time of a pending command. An operator's time must pass {@link #objectionToDueTime} first. */
     public ActionResult reschedule(UUID id, OffsetDateTime runAt) throws SQLException {
         return call("reschedule_command", id, runAt);
     }

@@ -1,5 +1,6 @@
 package io.tailrace.cli.verbs.act;
 
+import io.tailrace.cli.options.NameConverter;
 import io.tailrace.cli.options.ServerProbe;
 import io.tailrace.cli.options.WatchOption;
 import io.tailrace.cli.output.ExitCodes;
@@ -69,7 +70,11 @@ public final class CommandReadVerbs {
             footer = {"  tailrace commands count --name 'billing.*'"})
     static final class CountVerb extends Verb.OnOneSource {
 
-        @Option(names = "--name", paramLabel = "<name>", description = "Only this name, or a pattern such as billing.*")
+        @Option(
+                names = "--name",
+                paramLabel = "<name>",
+                converter = NameConverter.class,
+                description = "Only this name, or a pattern such as billing.*")
         private @Nullable String name;
 
         @Mixin
@@ -173,7 +178,11 @@ public final class CommandReadVerbs {
                 description = "Only commands with this status: pending, completed, dead or cancelled.")
         private @Nullable Status status;
 
-        @Option(names = "--name", paramLabel = "<name>", description = "Only this name, or a pattern such as billing.*")
+        @Option(
+                names = "--name",
+                paramLabel = "<name>",
+                converter = NameConverter.class,
+                description = "Only this name, or a pattern such as billing.*")
         private @Nullable String name;
 
         @Option(names = "--key", paramLabel = "<key>", description = "Only this ordering key.")

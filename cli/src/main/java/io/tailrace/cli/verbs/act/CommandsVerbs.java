@@ -1,5 +1,6 @@
 package io.tailrace.cli.verbs.act;
 
+import io.tailrace.cli.options.NameConverter;
 import io.tailrace.cli.options.ServerProbe;
 import io.tailrace.cli.output.ExitCodes;
 import io.tailrace.cli.output.ResultPrinter.OutputRow;
@@ -13,6 +14,7 @@ import io.tailrace.contract.config.Durations;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.operations.OperatorDatabase;
+import io.tailrace.operations.TypedText;
 import io.tailrace.operations.upkeep.CommandPurge;
 import io.tailrace.operations.work.Cancellation;
 import io.tailrace.operations.work.RowActions;
@@ -122,6 +124,7 @@ public final class CommandsVerbs extends Verb.Group {
         @Option(
                 names = "--channel",
                 paramLabel = "<channel>",
+                converter = NameConverter.class,
                 description = "commands, or a subscription. Needed only if an event waits in several subscriptions.")
         private @Nullable String channel;
 
@@ -192,7 +195,18 @@ public final class CommandsVerbs extends Verb.Group {
 
         @Override
         List<UUID> ids(RowActions actions) throws SQLException {
-            return name == null ? ids : actions.pendingOf(chosenChannel().orElseThrow(), name);
+            if (name == null) {
+                return ids;
+            }
+            // Rows whose stored name has the blanks are meant rather than those of the proper name.
+            for (String spelling : TypedText.spellings(name)) {
+                List<UUID> pending = actions.pendingOf(chosenChannel().orElseThrow(), spelling);
+                if (!pending.isEmpty()) {
+                    return pending;
+                }
+            }
+            UsageError.throwIfPresent(TypedText.objectionToName(TypedText.trim(name)));
+            return List.of();
         }
 
         @Override
@@ -239,7 +253,7 @@ public final class CommandsVerbs extends Verb.Group {
 
     @Command(
             name = "reschedule",
-            description = "Change the due time of pending commands.",
+            description = "Change the due time of pending commands. A time in the past is refused.",
             footer = {
                 "  tailrace commands reschedule 0190b7a0-0000-7000-8000-000000000001 --at 2030-01-01T09:00:00+01:00"
             })
@@ -257,7 +271,8 @@ public final class CommandsVerbs extends Verb.Group {
         private OffsetDateTime at;
 
         @Override
-        List<UUID> ids(RowActions actions) {
+        List<UUID> ids(RowActions actions) throws SQLException {
+            UsageError.throwIfPresent(actions.objectionToDueTime(at));
             return ids;
         }
 
@@ -307,7 +322,11 @@ public final class CommandsVerbs extends Verb.Group {
                 description = "Minimum time since the command finished, such as 24h or 7d; at least 1h.")
         private Duration age;
 
-        @Option(names = "--name", paramLabel = "<name>", description = "Only this name, or a pattern such as billing.*")
+        @Option(
+                names = "--name",
+                paramLabel = "<name>",
+                converter = NameConverter.class,
+                description = "Only this name, or a pattern such as billing.*")
         private @Nullable String name;
 
         @Option(names = "--dry-run", description = "Count the commands without deleting them.")
@@ -331,6 +350,9 @@ public final class CommandsVerbs extends Verb.Group {
                         .orElseThrow(
                                 () -> new VerbFailedException(
                                         "the engine has not confirmed that it captured the latest rows, so nothing was deleted; see tailrace status"));
+                if (rows == 0 && name != null) {
+                    UsageError.throwIfPresent(TypedText.objectionToName(name));
+                }
                 output.printRowWithNames(
                         new OutputRow().with(dryRun ? "wouldDelete" : "deleted", rows), "Commands", names);
                 log.complete(rows + " deleted");

@@ -1,5 +1,6 @@
 package io.tailrace.cli.verbs.act;
 
+import io.tailrace.cli.options.NameConverter;
 import io.tailrace.cli.options.ServerProbe;
 import io.tailrace.cli.output.ExitCodes;
 import io.tailrace.cli.output.ResultPrinter.OutputRow;
@@ -7,9 +8,8 @@ import io.tailrace.cli.output.UsageError;
 import io.tailrace.cli.verbs.LoggedAction;
 import io.tailrace.cli.verbs.OperatorOptions;
 import io.tailrace.cli.verbs.Verb;
-import io.tailrace.contract.SafeText;
 import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.operations.progress.KafkaProgress;
+import io.tailrace.operations.work.KnownChannels;
 import io.tailrace.operations.work.LeaseAdmin;
 import io.tailrace.operations.work.LeaseAdmin.Lease;
 import java.util.ArrayList;
@@ -44,6 +44,7 @@ public final class EndLeaseVerb extends Verb.OnOneSource {
     @Option(
             names = "--channel",
             paramLabel = "<channel>",
+            converter = NameConverter.class,
             description = "commands, or a subscription. Needed only if a row is leased in several channels.")
     private @Nullable String channel;
 
@@ -88,12 +89,13 @@ public final class EndLeaseVerb extends Verb.OnOneSource {
     }
 
     private List<String> channels(TailraceConfig loaded) {
-        List<String> all = KafkaProgress.executorChannels(loaded);
-        if (channel != null && !all.contains(channel)) {
-            throw new UsageError("--channel is '%s', but must be one of: %s"
-                    .formatted(SafeText.of(channel), String.join(", ", all)));
+        KnownChannels known = new KnownChannels(loaded);
+        String chosen = channel;
+        if (chosen == null) {
+            return known.list();
         }
-        return channel == null ? all : List.of(channel);
+        UsageError.ifInvalid(() -> known.check(chosen)).ifPresent(doubt -> err().println("warning: " + doubt));
+        return List.of(chosen);
     }
 
     /** The executors of the other subscriptions may be alive. */

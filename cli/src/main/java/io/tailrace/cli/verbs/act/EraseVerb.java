@@ -1,6 +1,7 @@
 package io.tailrace.cli.verbs.act;
 
 import io.tailrace.cli.options.MultiSourceOption;
+import io.tailrace.cli.options.NameConverter;
 import io.tailrace.cli.options.ServerProbe;
 import io.tailrace.cli.output.ExitCodes;
 import io.tailrace.cli.output.UsageError;
@@ -57,6 +58,7 @@ public final class EraseVerb extends Verb.WithOutput {
     @Option(
             names = "--name",
             paramLabel = "<name>",
+            converter = NameConverter.class,
             description = "Only this event or command name, or a pattern such as customers.*; can be repeated."
                     + " Required if the key is only a number and its rows have several names.")
     private List<String> names = List.of();

@@ -10,15 +10,16 @@ import io.tailrace.cli.output.UsageError;
 import io.tailrace.cli.verbs.LoggedAction;
 import io.tailrace.cli.verbs.OperatorOptions;
 import io.tailrace.cli.verbs.Verb;
-import io.tailrace.contract.config.IneffectiveSettings;
+import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.route.RoutePattern;
-import io.tailrace.operations.Discovery;
+import io.tailrace.operations.OperatorDatabase;
+import io.tailrace.operations.TypedText;
 import io.tailrace.operations.work.PauseAdmin;
+import io.tailrace.operations.work.PauseRequests;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import picocli.CommandLine.Command;
@@ -69,7 +70,7 @@ final class PauseVerbs {
 
         @Override
         public Integer call() {
-            return pause(loaded -> new PauseAdmin(loaded.source()), Topics.COMMANDS, names);
+            return pause(Topics.COMMANDS, names);
         }
     }
 
@@ -90,7 +91,7 @@ final class PauseVerbs {
 
         @Override
         public Integer call() {
-            return resume(loaded -> new PauseAdmin(loaded.source()), names);
+            return resume(Topics.COMMANDS, names);
         }
     }
 
@@ -108,11 +109,13 @@ final class PauseVerbs {
 
         @Override
         public Integer call() {
-            TailraceConfig loadedConfig = Discovery.RECORDED.tryToComplete(config.readAndProbe(ServerProbe.POSTGRES));
+            SourceConfig source = source();
             List<OutputRow> rows = new ArrayList<>();
-            for (String subscription : loadedConfig.subscriptionNames()) {
-                PauseAdmin pauses = PauseAdmin.ofEvents(loadedConfig.source(), subscription);
-                rows.addAll(listPaused(pauses, () -> new OutputRow().with("subscription", subscription)));
+            for (String channel : PauseAdmin.pausedChannels(source, new OperatorDatabase(source))) {
+                if (!channel.equals(Topics.COMMANDS)) {
+                    PauseAdmin pauses = PauseAdmin.ofEvents(source, channel);
+                    rows.addAll(listPaused(pauses, () -> new OutputRow().with("subscription", channel)));
+                }
             }
             Table<OutputRow> table = new Table<OutputRow>().name("subscription", row -> row.get("subscription"));
             output.printList(rows, row -> row, withPauseColumns(table, output), "no events are paused");
@@ -137,7 +140,7 @@ final class PauseVerbs {
 
         @Override
         public Integer call() {
-            return pause(subscription::pauses, subscription.name, subscription.events());
+            return pause(subscription.channel(), subscription.events());
         }
     }
 
@@ -158,7 +161,7 @@ final class PauseVerbs {
 
         @Override
         public Integer call() {
-            return resume(subscription::pauses, subscription.events());
+            return resume(subscription.channel(), subscription.events());
         }
     }
 
@@ -176,17 +179,12 @@ final class PauseVerbs {
                         "Event names, or patterns such as sales.*, with @tenant for only one tenant (default: all events of the subscription).")
         private List<String> events = List.of();
 
-        /** @throws UsageError if the subscription is not configured */
-        PauseAdmin pauses(TailraceConfig loadedConfig) {
-            List<String> known = loadedConfig.subscriptionNames();
-            if (!known.contains(name)) {
-                known = Discovery.RECORDED.tryToComplete(loadedConfig).subscriptionNames();
+        /** @throws UsageError for the channel of the commands, which has verbs of its own */
+        String channel() {
+            if (TypedText.trim(name).equals(Topics.COMMANDS)) {
+                throw new UsageError("commands is not a subscription; use `commands pause` or `commands resume`");
             }
-            if (!known.contains(name)) {
-                throw new UsageError("there is no subscription '%s' (%s)"
-                        .formatted(name, known.isEmpty() ? "the configuration has none" : String.join(", ", known)));
-            }
-            return PauseAdmin.ofEvents(loadedConfig.source(), name);
+            return name;
         }
 
         /** Returns the given event names, or the wildcard if there are none. */
@@ -227,44 +225,56 @@ final class PauseVerbs {
         @Mixin
         final OperatorOptions.WithReason operator = new OperatorOptions.WithReason();
 
-        int pause(Function<TailraceConfig, PauseAdmin> admin, String channel, List<String> names) {
-            return change(
-                    loaded -> {
-                        names.forEach(name -> IneffectiveSettings.ofPause(loaded, channel, name)
-                                .ifPresent(warning -> err().println("warning: " + warning)));
-                        return admin.apply(loaded);
-                    },
-                    names,
-                    (pauses, name) -> pauses.pause(name, operator.by, operator.why) ? "paused" : "already-paused");
+        int pause(String channel, List<String> typed) {
+            TailraceConfig loaded = config.readAndProbe(ServerProbe.POSTGRES);
+            PauseRequests requests = new PauseRequests(loaded, channel);
+            PauseRequests.Checked checked = UsageError.ifInvalid(() -> requests.check(typed));
+            change(
+                    loaded,
+                    checked.names(),
+                    name -> requests.pause(name, operator.by, operator.why),
+                    "paused",
+                    "already-paused");
+            checked.warnings().forEach(warning -> err().println("warning: " + warning));
+            checked.names().stream()
+                    .flatMap(name -> requests.runningVersions(name).stream())
+                    .distinct()
+                    .forEach(err()::println);
+            return ExitCodes.OK;
         }
 
-        int resume(Function<TailraceConfig, PauseAdmin> admin, List<String> names) {
-            return change(admin, names, (pauses, name) -> pauses.resume(name) ? "resumed" : NOT_PAUSED);
+        int resume(String channel, List<String> typed) {
+            TailraceConfig loaded = config.readAndProbe(ServerProbe.POSTGRES);
+            PauseRequests requests = new PauseRequests(loaded, channel);
+            UsageError.ifInvalid(requests::checkForResume).ifPresent(doubt -> err().println("warning: " + doubt));
+            return change(loaded, typed, requests::resume, "resumed", NOT_PAUSED) ? ExitCodes.OK : ExitCodes.FAILED;
         }
 
         private String shown(String outcome) {
             return outcome.equals(NOT_PAUSED) && !output.isJson() ? "not-paused" : outcome;
         }
 
-        private int change(
-                Function<TailraceConfig, PauseAdmin> admin,
+        /** Prints and logs the outcomes. Returns whether all names were changed. */
+        private boolean change(
+                TailraceConfig loaded,
                 List<String> names,
-                BiFunction<PauseAdmin, String, String> action) {
-            TailraceConfig loadedConfig = config.readAndProbe(ServerProbe.POSTGRES);
-            PauseAdmin pauses = admin.apply(loadedConfig);
+                Function<String, PauseRequests.Outcome> action,
+                String changed,
+                String unchanged) {
             List<OutputRow> rows = new ArrayList<>();
-            int exitCode = ExitCodes.OK;
-            try (LoggedAction log = new LoggedAction(spec, loadedConfig)) {
+            boolean areAllChanged = true;
+            try (LoggedAction log = new LoggedAction(spec, loaded)) {
                 for (String name : names) {
-                    String outcome = action.apply(pauses, name);
-                    rows.add(new OutputRow().with("name", name).with("outcome", shown(outcome)));
-                    exitCode = outcome.equals(NOT_PAUSED) ? ExitCodes.FAILED : exitCode;
+                    PauseRequests.Outcome result = action.apply(name);
+                    String outcome = result.isChanged() ? changed : unchanged;
+                    rows.add(new OutputRow().with("name", result.name()).with("outcome", shown(outcome)));
+                    areAllChanged &= result.isChanged();
                     log.add(outcome);
                 }
                 log.complete();
             }
             output.printList(rows, "");
-            return exitCode;
+            return areAllChanged;
         }
     }
 }

@@ -1,6 +1,7 @@
 package io.tailrace.cli.verbs.act;
 
 import io.tailrace.cli.options.ConfigOption;
+import io.tailrace.cli.options.NameConverter;
 import io.tailrace.cli.options.ServerProbe;
 import io.tailrace.cli.output.ExitCodes;
 import io.tailrace.cli.output.ResultPrinter.OutputRow;
@@ -30,6 +31,7 @@ final class ReleaseVerb extends Verb.WithOutput {
 
     @Parameters(
             paramLabel = "<source>",
+            converter = NameConverter.class,
             description = "The name of the source, as status gives it. It need not be configured any more.")
     private String source;
 

@@ -1,6 +1,7 @@
 package io.tailrace.cli.verbs.act;
 
 import io.tailrace.cli.options.ConfigOption;
+import io.tailrace.cli.options.NameConverter;
 import io.tailrace.cli.options.ServerProbe;
 import io.tailrace.cli.output.ExitCodes;
 import io.tailrace.cli.output.ResultPrinter.OutputRow;
@@ -32,10 +33,18 @@ final class RenameVerb extends Verb.WithOutput {
     @Mixin
     private final ConfigOption config = new ConfigOption();
 
-    @Parameters(index = "0", paramLabel = "<old>", description = "The name under which the subscription has run.")
+    @Parameters(
+            index = "0",
+            paramLabel = "<old>",
+            converter = NameConverter.class,
+            description = "The name under which the subscription has run.")
     private String from;
 
-    @Parameters(index = "1", paramLabel = "<new>", description = "A name that no subscription has had.")
+    @Parameters(
+            index = "1",
+            paramLabel = "<new>",
+            converter = NameConverter.class,
+            description = "A name that no subscription has had.")
     private String to;
 
     @Option(names = "--dry-run", description = "Check and count; nothing is written.")

@@ -1,5 +1,6 @@
 package io.tailrace.cli.verbs.act;
 
+import io.tailrace.cli.options.NameConverter;
 import io.tailrace.cli.output.ExitCodes;
 import io.tailrace.cli.output.ResultPrinter.OutputRow;
 import io.tailrace.cli.output.UsageError;
@@ -42,7 +43,11 @@ final class SchedulePreviewVerb extends Verb.OnOneSource {
 
     private static final int MAX_COUNT = 1_000;
 
-    @Parameters(paramLabel = "<name>", arity = "0..1", description = "The schedule's name.")
+    @Parameters(
+            paramLabel = "<name>",
+            converter = NameConverter.class,
+            arity = "0..1",
+            description = "The schedule's name.")
     private @Nullable String name;
 
     @Option(names = "--cron", paramLabel = "<expression>", description = "A cron expression, in quotes.")

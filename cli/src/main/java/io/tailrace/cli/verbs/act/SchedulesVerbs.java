@@ -1,5 +1,6 @@
 package io.tailrace.cli.verbs.act;
 
+import io.tailrace.cli.options.NameConverter;
 import io.tailrace.cli.options.ServerProbe;
 import io.tailrace.cli.options.WatchOption;
 import io.tailrace.cli.output.ExitCodes;
@@ -74,7 +75,7 @@ public final class SchedulesVerbs extends Verb.Group {
             footer = {"  tailrace schedules show report"})
     static final class ShowVerb extends Verb.OnOneSource {
 
-        @Parameters(paramLabel = "<name>", description = "The schedule's name.")
+        @Parameters(paramLabel = "<name>", converter = NameConverter.class, description = "The schedule's name.")
         private String name;
 
         @Option(
@@ -177,7 +178,7 @@ public final class SchedulesVerbs extends Verb.Group {
     /** Base class of the verbs that act on one schedule, and record that in the operator log. */
     abstract static class ChangeVerb extends Verb.OnOneSource {
 
-        @Parameters(paramLabel = "<name>", description = "The schedule's name.")
+        @Parameters(paramLabel = "<name>", converter = NameConverter.class, description = "The schedule's name.")
         String name;
 
         @Mixin

@@ -1,5 +1,6 @@
 package io.tailrace.cli.verbs.act;
 
+import io.tailrace.cli.options.NameConverter;
 import io.tailrace.cli.options.ServerProbe;
 import io.tailrace.cli.output.ExitCodes;
 import io.tailrace.cli.output.ResultPrinter.OutputRow;
@@ -48,7 +49,10 @@ import picocli.CommandLine.TypeConversionException;
 @SuppressWarnings("NullAway.Init") // by picocli
 final class SeekVerb extends Verb.OnOneSource {
 
-    @Parameters(paramLabel = "<inbound>", description = "The name of an entry under inbound.")
+    @Parameters(
+            paramLabel = "<inbound>",
+            converter = NameConverter.class,
+            description = "The name of an entry under inbound.")
     private String name;
 
     @Option(
@@ -69,6 +73,7 @@ final class SeekVerb extends Verb.OnOneSource {
     @Option(
             names = "--topic",
             paramLabel = "<topic>",
+            converter = NameConverter.class,
             description = "Only this topic (default: all topics of the inbound).")
     private @Nullable String topic;
 

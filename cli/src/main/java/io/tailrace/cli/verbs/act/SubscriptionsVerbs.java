@@ -1,6 +1,7 @@
 package io.tailrace.cli.verbs.act;
 
 import io.tailrace.cli.options.ConfigOption;
+import io.tailrace.cli.options.NameConverter;
 import io.tailrace.cli.options.ServerProbe;
 import io.tailrace.cli.output.ExitCodes;
 import io.tailrace.cli.output.ResultPrinter;
@@ -55,7 +56,10 @@ public final class SubscriptionsVerbs extends Verb.Group {
         @Mixin
         private final ConfigOption config = new ConfigOption();
 
-        @Parameters(paramLabel = "<subscription>", description = "The name of the removed subscription.")
+        @Parameters(
+                paramLabel = "<subscription>",
+                converter = NameConverter.class,
+                description = "The name of the removed subscription.")
         private String name;
 
         @Option(names = "--dry-run", description = "Count what would be deleted; nothing is written.")
@@ -115,7 +119,10 @@ public final class SubscriptionsVerbs extends Verb.Group {
         @Mixin
         private final TimeWindowOptions windowOptions = new TimeWindowOptions();
 
-        @Parameters(paramLabel = "<subscription>", description = "The name of a subscription.")
+        @Parameters(
+                paramLabel = "<subscription>",
+                converter = NameConverter.class,
+                description = "The name of a subscription.")
         private String name;
 
         @Option(

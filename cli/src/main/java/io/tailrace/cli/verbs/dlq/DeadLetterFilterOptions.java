@@ -7,6 +7,7 @@ import io.tailrace.cli.verbs.TimeWindowOptions;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Reason;
+import io.tailrace.operations.TypedText;
 import io.tailrace.operations.deadletter.DeadLetterFilter;
 import io.tailrace.operations.deadletter.ErrorPattern;
 import java.util.Arrays;
@@ -156,9 +157,9 @@ final class DeadLetterFilterOptions {
     }
 
     private Optional<String> nonBlank(@Nullable String value, String option) {
-        if (value != null && value.isBlank()) {
+        if (value != null && TypedText.trim(value).isEmpty()) {
             throw new UsageError(option + " is empty; give a value or omit the option");
         }
-        return Optional.ofNullable(value).map(String::strip);
+        return Optional.ofNullable(value).map(TypedText::trim);
     }
 }

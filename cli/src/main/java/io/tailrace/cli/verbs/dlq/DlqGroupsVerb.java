@@ -55,7 +55,7 @@ final class DlqGroupsVerb extends Verb.WithOutput {
 
     @Override
     public Integer call() {
-        DeadLetterFilter requested = selection.selection();
+        DeadLetterFilter requested = selection.selection().asSearch();
         TailraceConfig loadedConfig = config.readAndDiscover(ServerProbe.KAFKA);
         DeadLetterFilter selected = requested.withSources(config.sourceFilter(loadedConfig));
         DeadLetterAdmin deadLetters = new DeadLetterAdmin(loadedConfig);

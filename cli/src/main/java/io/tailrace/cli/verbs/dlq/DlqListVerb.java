@@ -58,7 +58,7 @@ final class DlqListVerb extends Verb.WithOutput {
 
     @Override
     public Integer call() {
-        var requested = selection.selection();
+        var requested = selection.selection().asSearch();
         if (after != null && !selection.isSingleChannel()) {
             throw new UsageError("--after requires a single channel: select one with --channel");
         }

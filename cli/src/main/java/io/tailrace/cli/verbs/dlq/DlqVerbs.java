@@ -102,6 +102,7 @@ public final class DlqVerbs extends Verb.Group {
             DeadLetterFilter selected = requested.withSources(config.sourceFilter(loadedConfig));
             DeadLetterAdmin deadLetters = new DeadLetterAdmin(loadedConfig);
             DlqChannels channels = new DlqChannels(selection.channels(loadedConfig), deadLetters, err());
+            refuseMistypedFilter(deadLetters, channels, selected);
             Replay.OperatorRequest request =
                     new Replay.OperatorRequest(UUID.randomUUID().toString(), operator.by, dryRun, strict, operator.why);
             // An --id without a dead letter is no error, so that a script can repeat its replay.
@@ -219,6 +220,7 @@ public final class DlqVerbs extends Verb.Group {
             DeadLetterFilter selected = selection.selection(rowIds).withSources(config.sourceFilter(loadedConfig));
             DeadLetterAdmin deadLetters = new DeadLetterAdmin(loadedConfig);
             DlqChannels channels = new DlqChannels(selection.channels(loadedConfig), deadLetters, err());
+            refuseMistypedFilter(deadLetters, channels, selected);
             refuseAmbiguousKey(deadLetters, channels, selected);
             refuseAmbiguousIds(deadLetters, channels, selected);
             boolean mayBeAmbiguous =
@@ -244,6 +246,11 @@ public final class DlqVerbs extends Verb.Group {
                 output.printCountsByName("Selected dead letters", names);
             }
             return Math.max(exitCode, reportMissing(missing));
+        }
+
+        static void refuseMistypedFilter(DeadLetterAdmin deadLetters, DlqChannels channels, DeadLetterFilter selected) {
+            UsageError.throwIfPresent(selected.objection()
+                    .filter(any -> list(deadLetters, channels, selected).isEmpty()));
         }
 
         /** An event has the same id in every subscription. */

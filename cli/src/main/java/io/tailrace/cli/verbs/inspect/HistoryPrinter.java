@@ -40,6 +40,8 @@ record HistoryPrinter(ResultPrinter output, History history, ZoneId zone) {
             .whole("dead", each -> each.tally().dead())
             .whole("max late", each -> each.tally().lateness().max().map(HistoryText::duration))
             .optional()
+            .whole("max run", each -> each.tally().duration().max().map(HistoryText::duration))
+            .optional()
             .whole("mean run", each -> each.tally().duration().mean().map(HistoryText::duration))
             .optional();
 

@@ -1,6 +1,7 @@
 package io.tailrace.cli.verbs.inspect;
 
 import io.tailrace.cli.options.ConfigOption;
+import io.tailrace.cli.options.NameConverter;
 import io.tailrace.cli.options.ServerProbe;
 import io.tailrace.cli.options.WatchOption;
 import io.tailrace.cli.output.ExitCodes;
@@ -37,7 +38,11 @@ public final class HistoryVerb extends Verb.WithOutput {
     @Mixin
     final WatchOption watch = new WatchOption();
 
-    @Option(names = "--name", paramLabel = "<name>", description = "Only the rows with exactly this name.")
+    @Option(
+            names = "--name",
+            paramLabel = "<name>",
+            converter = NameConverter.class,
+            description = "Only the rows with exactly this name.")
     private @Nullable String name;
 
     @Override

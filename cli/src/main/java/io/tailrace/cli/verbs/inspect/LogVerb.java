@@ -1,6 +1,7 @@
 package io.tailrace.cli.verbs.inspect;
 
 import io.tailrace.cli.options.ConfigOption;
+import io.tailrace.cli.options.NameConverter;
 import io.tailrace.cli.options.ServerProbe;
 import io.tailrace.cli.options.WatchOption;
 import io.tailrace.cli.output.ExitCodes;
@@ -42,7 +43,11 @@ public final class LogVerb extends Verb.WithOutput {
     @Mixin
     private final TimeWindowOptions windowOptions = new TimeWindowOptions();
 
-    @Option(names = "--text", paramLabel = "<text>", description = "Only entries with this text. Ignores case.")
+    @Option(
+            names = "--text",
+            paramLabel = "<text>",
+            converter = NameConverter.class,
+            description = "Only entries with this text. Ignores case.")
     private String text = "";
 
     @Option(

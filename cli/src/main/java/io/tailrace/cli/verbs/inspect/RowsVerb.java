@@ -1,6 +1,7 @@
 package io.tailrace.cli.verbs.inspect;
 
 import io.tailrace.cli.options.ConfigOption;
+import io.tailrace.cli.options.NameConverter;
 import io.tailrace.cli.options.WatchOption;
 import io.tailrace.cli.output.ExitCodes;
 import io.tailrace.cli.output.ResultPrinter.OutputRow;
@@ -64,7 +65,11 @@ public final class RowsVerb extends Verb.WithOutput {
     @Option(names = "--kind", paramLabel = "<kind>", description = "Only events, or only commands.")
     private @Nullable String kind;
 
-    @Option(names = "--name", paramLabel = "<name>", description = "Only this name, in which * stands for any text.")
+    @Option(
+            names = "--name",
+            paramLabel = "<name>",
+            converter = NameConverter.class,
+            description = "Only this name, in which * stands for any text.")
     private @Nullable String name;
 
     @Option(names = "--tenant", paramLabel = "<tenant>", description = "Only this tenant.")

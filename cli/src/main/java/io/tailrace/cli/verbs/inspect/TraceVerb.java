@@ -12,6 +12,7 @@ import io.tailrace.contract.SafeText;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.operations.ShellText;
 import io.tailrace.operations.TimeWindow;
+import io.tailrace.operations.TypedText;
 import io.tailrace.operations.search.Story;
 import io.tailrace.operations.search.StuckRow;
 import io.tailrace.operations.trace.RowTrace;
@@ -68,7 +69,7 @@ public final class TraceVerb extends Verb.WithOutput {
 
     @Override
     public Integer call() {
-        if (text.isBlank()) {
+        if (TypedText.trim(text).isEmpty()) {
             throw new VerbFailedException(
                     "the text is empty: give an ordering key, a row id, a correlation id or a trace id");
         }

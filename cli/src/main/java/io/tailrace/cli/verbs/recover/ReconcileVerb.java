@@ -1,6 +1,7 @@
 package io.tailrace.cli.verbs.recover;
 
 import io.tailrace.broker.offsets.TopicLosses;
+import io.tailrace.cli.options.NameConverter;
 import io.tailrace.cli.options.ServerProbe;
 import io.tailrace.cli.output.ExitCodes;
 import io.tailrace.cli.output.ProgramName;
@@ -60,7 +61,11 @@ public final class ReconcileVerb extends Verb.OnOneSource {
                     + " still unhandled, or newer events overtake the unhandled ones.")
     private @Nullable Instant since;
 
-    @Option(names = "--subscription", paramLabel = "<name>", description = "Only this subscription, and no commands.")
+    @Option(
+            names = "--subscription",
+            paramLabel = "<name>",
+            converter = NameConverter.class,
+            description = "Only this subscription, and no commands.")
     private @Nullable String subscription;
 
     @Option(

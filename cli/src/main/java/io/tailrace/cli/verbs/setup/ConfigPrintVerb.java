@@ -1,6 +1,7 @@
 package io.tailrace.cli.verbs.setup;
 
 import io.tailrace.cli.options.MultiSourceOption;
+import io.tailrace.cli.options.NameConverter;
 import io.tailrace.cli.output.ExitCodes;
 import io.tailrace.cli.output.UsageError;
 import io.tailrace.cli.scripts.AclScript;
@@ -61,6 +62,7 @@ final class ConfigPrintVerb extends Verb {
     @Option(
             names = "--subscription",
             paramLabel = "<name>",
+            converter = NameConverter.class,
             description = "A subscription that only an application declares. Repeat it for each.")
     private List<String> declared = List.of();
 

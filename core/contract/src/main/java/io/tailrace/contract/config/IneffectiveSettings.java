@@ -51,7 +51,7 @@ public final class IneffectiveSettings {
     }
 
     /**
-     * Returns a warning if pausing this name or pattern cannot stop any row.
+     * Returns a warning if a subscription takes no event of a paused name or pattern.
      *
      * @param text may end with {@code @} and a tenant
      * @param channel {@code commands}, or a subscription's name
@@ -60,13 +60,6 @@ public final class IneffectiveSettings {
         IneffectiveSettings check = new IneffectiveSettings(config);
         String key = "the pause of " + text;
         BreakerScope scope = BreakerScope.parse(text);
-        if (scope.tenant() != null
-                && (scope.tenant().isEmpty() || scope.tenant().contains("*"))) {
-            check.warn(key, "one tenant's exact id must follow the @; to pause all tenants, give only the name");
-        }
-        if (channel.equals(Topics.COMMANDS)) {
-            check.checkCommandName(key, scope.name(), Set.of());
-        }
         config.subscriptions().stream()
                 .filter(subscription -> subscription.name().equals(channel))
                 .forEach(subscription -> check.checkEventName(key, scope.name(), subscription));

@@ -4,8 +4,10 @@ import io.tailrace.contract.Daemons;
 import io.tailrace.contract.Deadline;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.name.Topics;
 import io.tailrace.operations.ConsoleConnections;
 import io.tailrace.operations.Discovery;
+import io.tailrace.operations.OperationFailedException;
 import io.tailrace.operations.OperatorDatabase;
 import io.tailrace.operations.deadletter.DeadLetterCatalog;
 import io.tailrace.operations.progress.KafkaWatch;
@@ -25,6 +27,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import org.apache.kafka.common.KafkaException;
 
 /**
  * The data that all console pages share: the configuration, the dead letter index and cached query results. One thread
@@ -62,9 +65,13 @@ public final class Backend implements AutoCloseable {
     }
 
     private TailraceConfig discover(TailraceConfig configured) {
-        TailraceConfig found = Discovery.RECORDED.complete(configured);
-        current = found;
-        return found;
+        try {
+            TailraceConfig found = Discovery.RECORDED.complete(configured);
+            current = found;
+            return found;
+        } catch (KafkaException e) {
+            throw new OperationFailedException(Discovery.UNREADABLE, e);
+        }
     }
 
     /** Returns the configuration, with the subscriptions that applications were last seen to have brought. */
@@ -80,6 +87,31 @@ public final class Backend implements AutoCloseable {
             discovered.invalidate();
         }
         discovered.get(Deadline.after(isUnknown ? DISCOVERY_TIMEOUT : Duration.ZERO));
+    }
+
+    /** Returns the search for subscriptions if it has only ever failed, so that a page can say what it may lack. */
+    public Optional<Snapshot<TailraceConfig>> failedDiscovery() {
+        Snapshot.State<TailraceConfig> state = discovered.get(Deadline.after(Duration.ZERO));
+        return Optional.of(discovered)
+                .filter(any -> state.value().isEmpty() && state.error().isPresent());
+    }
+
+    /**
+     * @throws IllegalArgumentException if there is no such channel
+     * @throws OperationFailedException if Kafka has not said whether there is one
+     */
+    public void requireChannel(String channel) {
+        if (current.channels().contains(channel)) {
+            return;
+        }
+        Snapshot.State<TailraceConfig> state = discovered.get(Deadline.after(Duration.ZERO));
+        if (Topics.isSubscriptionName(channel)
+                && (state.isLoading() || state.error().isPresent())) {
+            throw new OperationFailedException("Kafka has not said whether there is a subscription '%s'. Try again. %s"
+                    .formatted(channel, state.error().orElse("")));
+        }
+        throw new IllegalArgumentException("There is no channel '%s'. Choose one of %s."
+                .formatted(channel, String.join(", ", current.channels())));
     }
 
     public boolean showPayloads() {
@@ -105,11 +137,8 @@ public final class Backend implements AutoCloseable {
 
     /** All dead letters of a known channel in replay order, without payloads. */
     public Snapshot<DeadLetterCatalog> letters(String channel) {
+        requireChannel(channel);
         TailraceConfig config = current;
-        if (!config.channels().contains(channel)) {
-            throw new IllegalArgumentException(
-                    "There is no channel '" + channel + "'. Choose one of " + config.channels() + ".");
-        }
         return fromTopic(
                 config.topicNames().deadLetters(channel),
                 List.of("letters", channel),

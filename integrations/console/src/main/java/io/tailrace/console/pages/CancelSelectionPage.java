@@ -22,6 +22,7 @@ import io.tailrace.contract.Plural;
 import io.tailrace.operations.OperatorDatabase;
 import io.tailrace.operations.OperatorLog;
 import io.tailrace.operations.RowState;
+import io.tailrace.operations.TypedText;
 import io.tailrace.operations.work.Cancellation;
 import io.tailrace.operations.work.PendingCommands;
 import io.tailrace.operations.work.PendingCommands.Pending;
@@ -32,6 +33,7 @@ import j2html.tags.DomContent;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
@@ -91,7 +93,8 @@ record CancelSelectionPage(Backend backend) {
         }
         List<String> command = source.command("commands", "cancel");
         ticked.stream().map(UUID::toString).sorted().forEach(command::add);
-        Snapshot<Scan<Pending>> matches = CommandPages.pending(backend, request, MAX_COMMANDS + 1);
+        // Ticks name their commands themselves. Without them, the key and the tenant count exactly.
+        Snapshot<Scan<Pending>> matches = CommandPages.pending(backend, request, MAX_COMMANDS + 1, !ticked.isEmpty());
         return Page.still(
                 title,
                 ticked.isEmpty() ? CommandPages.listCommand(request, source) : command,
@@ -106,9 +109,14 @@ record CancelSelectionPage(Backend backend) {
                 .limit(MAX_COMMANDS)
                 .toList();
         if (rows.isEmpty()) {
+            Optional<String> objection = TypedText.objection(
+                            Optional.empty(),
+                            visit.request().parameter("key"),
+                            visit.request().parameter("tenant"))
+                    .filter(any -> ticked.isEmpty());
             return div(
                     CommandPages.partialNotice(source, scan),
-                    Ui.empty("None of these commands is in the list any more."));
+                    Ui.empty(objection.orElse("None of these commands is in the list any more.")));
         }
         Map<String, String> fields = source.with(CommandPages.listFilter(visit.request()));
         fields.put("ids", rows.stream().map(row -> row.id().toString()).collect(Collectors.joining(" ")));

@@ -65,10 +65,12 @@ record CommandChangePage(Backend backend) {
         routes.action("command-reschedule", request -> {
             OffsetDateTime at = dueTime(request);
             return change(
-                    request,
-                    "reschedule",
-                    "is due at " + TimeText.format(at.toInstant(), at.getOffset()),
-                    actions -> actions.reschedule(parseId(request), at));
+                    request, "reschedule", "is due at " + TimeText.format(at.toInstant(), at.getOffset()), actions -> {
+                        actions.objectionToDueTime(at).ifPresent(objection -> {
+                            throw new BadRequestException(objection);
+                        });
+                        return actions.reschedule(parseId(request), at);
+                    });
         });
     }
 

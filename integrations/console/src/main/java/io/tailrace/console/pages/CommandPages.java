@@ -92,8 +92,12 @@ public final class CommandPages {
                         code(Ui.commandLine(source.command("commands", "count"))));
     }
 
-    /** Reads the first commands that match a list's filter. */
-    static Snapshot<Scan<Pending>> pending(Backend backend, Request request, int limit) {
+    /**
+     * Reads the first commands that match a list's filter.
+     *
+     * @param isSearch whether the key and the tenant also match without their outer blanks
+     */
+    static Snapshot<Scan<Pending>> pending(Backend backend, Request request, int limit, boolean isSearch) {
         SourceConfig source = SourceChoice.of(backend, request).config();
         String name = request.required("name");
         Optional<String> key = request.parameter("key");
@@ -101,8 +105,10 @@ public final class CommandPages {
         Optional<RowState> state = request.parameter("state").map(CommandPages::pendingState);
         return backend.fromCommandTable(
                 source,
-                List.of("commands", name, key, tenant, state, limit),
-                () -> table(backend, source).list(name, key, tenant, state, limit));
+                List.of("commands", name, key, tenant, state, limit, isSearch),
+                () -> isSearch
+                        ? table(backend, source).search(name, key, tenant, state, limit)
+                        : table(backend, source).list(name, key, tenant, state, limit));
     }
 
     static List<String> listCommand(Request request, SourceChoice source) {
@@ -120,7 +126,7 @@ public final class CommandPages {
         Optional<String> key = request.parameter("key");
         Optional<String> tenant = request.parameter("tenant");
         Optional<RowState> state = request.parameter("state").map(CommandPages::pendingState);
-        Snapshot<Scan<Pending>> rows = pending(backend, request, PendingCommands.MAX_ROWS);
+        Snapshot<Scan<Pending>> rows = pending(backend, request, PendingCommands.MAX_ROWS, true);
         List<NamesPage.PausedName> pauses =
                 visit.read(NamesPage.pauses(backend, source.config())).orElse(List.of());
         return Page.still(

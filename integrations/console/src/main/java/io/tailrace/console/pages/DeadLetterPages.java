@@ -54,7 +54,7 @@ public final class DeadLetterPages {
         if (times.window().isEmpty()) {
             return Page.still("Dead letters", List.of(), filters);
         }
-        LetterSelection selection = LetterSelection.read(backend, visit, times);
+        LetterSelection selection = LetterSelection.search(backend, visit, times);
         LetterQuery query = selection.query();
         List<Group> groups = selection.groups();
         SkipOffer skip = new SkipOffer(rows, backend.config().sources(), visit, selection);
@@ -82,7 +82,7 @@ public final class DeadLetterPages {
         if (times.window().isEmpty()) {
             return Page.still("List of dead letters", List.of(), filters);
         }
-        LetterSelection selection = LetterSelection.read(backend, visit, times);
+        LetterSelection selection = LetterSelection.search(backend, visit, times);
         LetterQuery query = selection.query();
         LetterTable table = new LetterTable(backend.config(), selection);
         SkipOffer skip = new SkipOffer(rows, backend.config().sources(), visit, selection);

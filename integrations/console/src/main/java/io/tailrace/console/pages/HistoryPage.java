@@ -57,7 +57,7 @@ public final class HistoryPage {
     private Page show(Visit visit) {
         Request request = visit.request();
         TimeFields times = new TimeFields(request, backend.clock().instant());
-        Optional<String> name = request.parameter("name").map(String::strip).filter(text -> !text.isEmpty());
+        Optional<String> name = request.trimmed("name");
         List<String> window = times.options().isEmpty() ? since(HOUR) : times.options();
         List<String> command = new ArrayList<>(List.of("history"));
         command.addAll(window);

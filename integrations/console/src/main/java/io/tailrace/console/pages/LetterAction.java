@@ -144,7 +144,7 @@ record LetterAction(Backend backend, String verb, String caption, String effect,
         DeadLetterFilter filter =
                 query.filter(new TimeFields(request, backend.clock().instant()).requireWindow());
         List<List<DeadLetter>> byChannel = channels.stream()
-                .flatMap(channel -> query.with("channel", channel).channels(backend.config()).stream())
+                .flatMap(channel -> query.with("channel", channel).channels(backend).stream())
                 .map(channel -> backend.deadLetters().catalog(channel).list(filter))
                 .map(matches -> ticks.map(ticked -> ticked.among(matches)).orElse(matches))
                 .filter(letters -> !letters.isEmpty())
@@ -209,7 +209,7 @@ record LetterAction(Backend backend, String verb, String caption, String effect,
     }
 
     private String channel(Request request) {
-        List<String> channels = LetterQuery.of(request).channels(backend.config());
+        List<String> channels = LetterQuery.of(request).channels(backend);
         if (channels.size() > 1) {
             throw new BadRequestException("The field 'channel' is required. Choose a group of dead letters first.");
         }

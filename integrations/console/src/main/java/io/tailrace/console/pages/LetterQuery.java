@@ -1,11 +1,12 @@
 package io.tailrace.console.pages;
 
+import io.tailrace.console.data.Backend;
 import io.tailrace.console.web.BadRequestException;
 import io.tailrace.console.web.Request;
 import io.tailrace.console.web.TimeFields;
 import io.tailrace.console.web.Ui;
-import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.operations.TimeWindow;
+import io.tailrace.operations.TypedText;
 import io.tailrace.operations.deadletter.DeadLetter;
 import io.tailrace.operations.deadletter.DeadLetterCatalog.Group;
 import io.tailrace.operations.deadletter.DeadLetterFilter;
@@ -33,7 +34,7 @@ record LetterQuery(Map<String, String> parameters) {
         Map<String, String> known = new HashMap<>(parameters);
         known.keySet().removeIf(name -> !NAMES.contains(name) && !name.equals(LetterTicks.PARAMETER));
         // Spaces may be part of a key, tenant or id.
-        known.replaceAll((name, value) -> Set.of("key", "tenant", "id").contains(name) ? value : value.strip());
+        known.replaceAll((name, value) -> Set.of("key", "tenant", "id").contains(name) ? value : TypedText.trim(value));
         known.values().removeIf(String::isEmpty);
         parameters = Map.copyOf(known);
     }
@@ -61,7 +62,7 @@ record LetterQuery(Map<String, String> parameters) {
     LetterQuery narrowedTo(Group group) {
         DeadLetter letter = group.latest();
         // A malformed row's name may have spaces around it.
-        String name = letter.name().equals(letter.name().strip()) ? letter.name() : "*" + letter.name() + "*";
+        String name = letter.name().equals(TypedText.trim(letter.name())) ? letter.name() : "*" + letter.name() + "*";
         return with("channel", letter.channel())
                 .with("name", name)
                 .with("reason", letter.reason())
@@ -83,13 +84,9 @@ record LetterQuery(Map<String, String> parameters) {
     }
 
     /** Returns the selected channel, or all. */
-    List<String> channels(TailraceConfig config) {
-        List<String> selected = get("channel").map(List::of).orElse(config.channels());
-        if (!config.channels().containsAll(selected)) {
-            throw new BadRequestException("There is no channel '%s'. Choose one of %s."
-                    .formatted(selected.get(0), String.join(", ", config.channels())));
-        }
-        return selected;
+    List<String> channels(Backend backend) {
+        get("channel").ifPresent(backend::requireChannel);
+        return get("channel").map(List::of).orElse(backend.config().channels());
     }
 
     /** @param window the meaning of {@code since} and {@code until}, from {@link TimeFields} */
@@ -97,7 +94,7 @@ record LetterQuery(Map<String, String> parameters) {
         if (!get("error").map(ErrorPattern::isId).orElse(true)) {
             throw new BadRequestException("'error' takes the id from a group's link. Use 'text' to search messages.");
         }
-        return new DeadLetterFilter(
+        DeadLetterFilter exact = new DeadLetterFilter(
                         get("id").map(Set::of).orElse(Set.of()),
                         get("reason"),
                         get("name"),
@@ -107,6 +104,8 @@ record LetterQuery(Map<String, String> parameters) {
                 .withText(get("text"))
                 .withTenant(get("tenant"))
                 .failedIn(window);
+        // The ticks name their letters themselves, and the list in which they were set was a search.
+        return ticks().isPresent() ? exact.asSearch() : exact;
     }
 
     String address(String path) {

@@ -7,6 +7,7 @@ import static j2html.TagCreator.text;
 
 import io.tailrace.console.data.Backend;
 import io.tailrace.console.data.Snapshot;
+import io.tailrace.console.web.BadRequestException;
 import io.tailrace.console.web.TimeFields;
 import io.tailrace.console.web.Ui;
 import io.tailrace.console.web.Visit;
@@ -22,6 +23,8 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
 /**
@@ -33,11 +36,30 @@ import java.util.stream.Collectors;
 record LetterSelection(
         LetterQuery query, DeadLetterFilter filter, List<DeadLetterCatalog> catalogs, boolean isComplete) {
 
+    /** For an action, which takes a key or tenant exactly. */
     static LetterSelection read(Backend backend, Visit visit, TimeFields times) {
+        LetterSelection selection = read(backend, visit, times, UnaryOperator.identity());
+        Optional<String> objection = selection.filter.objection();
+        if (objection.isPresent()
+                && selection.query.ticks().isEmpty()
+                && selection.isComplete
+                && selection.letters().isEmpty()) {
+            throw new BadRequestException(objection.get());
+        }
+        return selection;
+    }
+
+    /** For a list, which also finds a key or tenant without its outer blanks. */
+    static LetterSelection search(Backend backend, Visit visit, TimeFields times) {
+        return read(backend, visit, times, DeadLetterFilter::asSearch);
+    }
+
+    private static LetterSelection read(
+            Backend backend, Visit visit, TimeFields times, UnaryOperator<DeadLetterFilter> adjust) {
         LetterQuery query = LetterQuery.of(visit.request());
-        DeadLetterFilter filter = query.filter(times.requireWindow());
+        DeadLetterFilter filter = adjust.apply(query.filter(times.requireWindow()));
         List<Snapshot<DeadLetterCatalog>> snapshots =
-                query.channels(backend.config()).stream().map(backend::letters).toList();
+                query.channels(backend).stream().map(backend::letters).toList();
         // Starts all reads before waiting for the first.
         snapshots.forEach(snapshot -> snapshot.get(Deadline.after(Duration.ZERO)));
         List<DeadLetterCatalog> known = snapshots.stream()

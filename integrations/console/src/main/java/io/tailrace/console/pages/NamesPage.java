@@ -13,7 +13,6 @@ import static j2html.TagCreator.text;
 
 import io.tailrace.console.data.Backend;
 import io.tailrace.console.data.Snapshot;
-import io.tailrace.console.web.BadRequestException;
 import io.tailrace.console.web.Page;
 import io.tailrace.console.web.Request;
 import io.tailrace.console.web.Routes;
@@ -27,15 +26,21 @@ import io.tailrace.contract.record.BreakerScope;
 import io.tailrace.contract.record.PauseKind;
 import io.tailrace.operations.OperatorLog;
 import io.tailrace.operations.progress.KafkaProgress;
+import io.tailrace.operations.work.KnownChannels;
 import io.tailrace.operations.work.LimitView;
 import io.tailrace.operations.work.PauseAdmin;
 import io.tailrace.operations.work.PauseAdmin.Pause;
+import io.tailrace.operations.work.PauseRequests;
+import io.tailrace.operations.work.PauseRequests.Outcome;
 import j2html.tags.DomContent;
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * The console page that lists command and event names paused by an operator, a circuit breaker or a missing handler,
@@ -56,8 +61,8 @@ public final class NamesPage {
                         "Pauses and limits",
                         SourceChoice.all(backend).get(0).command("commands", "paused"),
                         each(SourceChoice.all(backend), source -> section(visit, source))));
-        routes.action("name-pause", request -> change(request, true));
-        routes.action("name-resume", request -> change(request, false));
+        routes.action("name-pause", this::pause);
+        routes.action("name-resume", this::resume);
     }
 
     record PausedName(String channel, Pause pause) {
@@ -99,14 +104,12 @@ public final class NamesPage {
         return backend.fromDatabase(
                 source,
                 List.of("pauses"),
-                () -> PauseAdmin.byChannel(
-                                backend.config(),
-                                source,
-                                admin -> admin.listForConsole(backend.database(source), Ui.MAX_COUNT + 1))
-                        .entrySet()
-                        .stream()
-                        .flatMap(channel ->
-                                channel.getValue().stream().map(pause -> new PausedName(channel.getKey(), pause)))
+                () -> PauseAdmin.pausedChannels(source, backend.database(source)).stream()
+                        .flatMap(
+                                channel -> PauseAdmin.ofEvents(source, channel)
+                                        .listForConsole(backend.database(source), Ui.MAX_COUNT + 1)
+                                        .stream()
+                                        .map(pause -> new PausedName(channel, pause)))
                         .toList());
     }
 
@@ -124,13 +127,20 @@ public final class NamesPage {
                         .withClass("pause-mark")));
     }
 
-    private static PauseAdmin admin(SourceConfig source, String channel) {
-        return channel.equals(Topics.COMMANDS) ? new PauseAdmin(source) : PauseAdmin.ofEvents(source, channel);
+    /** The database adds the subscriptions that the console has not learnt from Kafka. */
+    private Set<String> channels(Visit visit, SourceConfig source) {
+        Set<String> channels = new LinkedHashSet<>(KafkaProgress.executorChannels(backend.config()));
+        visit.read(backend.fromDatabase(
+                        source,
+                        List.of("channels"),
+                        () -> new KnownChannels(backend.config().of(source), backend.database(source)).list()))
+                .ifPresent(channels::addAll);
+        return channels;
     }
 
     private DomContent section(Visit visit, SourceChoice source) {
         DomContent channels = select().withName("channel")
-                .with(KafkaProgress.executorChannels(backend.config()).stream().map(channel -> option(channel)));
+                .with(channels(visit, source.config()).stream().map(channel -> option(channel)));
         DomContent pause = visit.action(
                 "name-pause",
                 "Pause",
@@ -220,29 +230,51 @@ public final class NamesPage {
                         div(text("tenant "), Ui.tenantLink(tenant)).withClass("sub")));
     }
 
-    private Routes.ActionResult change(Request request, boolean isPause) {
-        SourceChoice source = SourceChoice.of(backend, request);
-        String channel = request.required("channel");
-        String name = new BreakerScope(
+    private Routes.ActionResult pause(Request request) {
+        PauseRequests requests = requests(request);
+        PauseRequests.Checked checked = requests.check(List.of(typedName(request)));
+        String name = checked.names().get(0);
+        Outcome outcome =
+                requests.pause(name, request.user(), request.parameter("why").orElse(""));
+        List<String> notes = new ArrayList<>(checked.warnings());
+        requests.runningVersions(name).ifPresent(notes::add);
+        return report(request, outcome, true, notes);
+    }
+
+    private Routes.ActionResult resume(Request request) {
+        return report(request, requests(request).resume(typedName(request)), false, List.of());
+    }
+
+    private PauseRequests requests(Request request) {
+        return new PauseRequests(
+                backend.config().of(SourceChoice.of(backend, request).config()), request.required("channel"));
+    }
+
+    private static String typedName(Request request) {
+        return new BreakerScope(
                         request.required("name"), request.parameter("tenant").orElse(null))
                 .text();
-        String why = request.parameter("why").orElse("");
-        List<String> channels = KafkaProgress.executorChannels(backend.config());
-        if (!channels.contains(channel)) {
-            throw new BadRequestException("The field 'channel' must be one of " + channels + ".");
-        }
-        boolean isCommands = channel.equals(Topics.COMMANDS);
+    }
 
-        PauseAdmin admin = admin(source.config(), channel);
-        String target = (isCommands ? name : channel + " " + name) + source.suffix();
-        boolean isChanged = isPause ? admin.pause(name, request.user(), why) : admin.resume(name);
-        if (!isChanged) {
+    private Routes.ActionResult report(Request request, Outcome outcome, boolean isPause, List<String> notes) {
+        boolean isCommands = outcome.channel().equals(Topics.COMMANDS);
+        String target = (isCommands ? "" : outcome.channel() + " ")
+                + outcome.name()
+                + SourceChoice.of(backend, request).suffix();
+        String more = notes.isEmpty() ? "" : " " + String.join(" ", notes);
+        if (!outcome.isChanged()) {
             return new Routes.ActionResult(
-                    "./names", target + (isPause ? " was already paused." : " was not paused."), false);
+                    "./names", target + (isPause ? " was already paused." : " was not paused.") + more, false);
         }
         String action = (isCommands ? "commands" : "subscriptions") + (isPause ? " pause" : " resume");
         String result = isPause ? "paused" : "resumed";
-        new OperatorLog(backend.config()).record(request.user(), action, target, result, why);
-        return new Routes.ActionResult("./names", target + " is " + result + ".", true);
+        new OperatorLog(backend.config())
+                .record(
+                        request.user(),
+                        action,
+                        target,
+                        result,
+                        request.parameter("why").orElse(""));
+        return new Routes.ActionResult("./names", target + " is " + result + "." + more, true);
     }
 }

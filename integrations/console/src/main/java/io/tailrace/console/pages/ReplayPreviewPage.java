@@ -47,7 +47,7 @@ record ReplayPreviewPage(Backend backend, ReplayJobs jobs) {
     Page show(Visit visit) {
         Request request = visit.request();
         LetterQuery query = LetterQuery.of(request);
-        List<String> channels = query.channels(backend.config());
+        List<String> channels = query.channels(backend);
         Instant now = backend.clock().instant();
         TimeFields times = new TimeFields(request, now);
         LetterSelection selection = LetterSelection.read(backend, visit, times);

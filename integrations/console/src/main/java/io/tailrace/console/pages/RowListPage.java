@@ -65,7 +65,7 @@ final class RowListPage {
         try {
             filter = new RowList.Filter(
                     request.parameter("kind"),
-                    request.parameter("name").map(String::strip),
+                    request.trimmed("name"),
                     request.parameter("tenant"),
                     request.parameter("key"),
                     request.parameter("status"),

@@ -21,6 +21,7 @@ import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.schedule.Schedule;
 import io.tailrace.contract.timing.Timing;
 import io.tailrace.operations.OperatorLog;
+import io.tailrace.operations.TypedText;
 import io.tailrace.operations.schedule.OccurrenceInfo;
 import io.tailrace.operations.schedule.ScheduleAdmin;
 import io.tailrace.operations.schedule.ScheduleInfo;
@@ -109,7 +110,7 @@ public final class SchedulePages {
 
     private Page schedule(Visit visit) {
         SourceChoice source = SourceChoice.of(backend, visit.request());
-        String name = visit.request().required("name");
+        String name = TypedText.trim(visit.request().required("name"));
         Snapshot<Optional<ScheduleInfo>> schedule = backend.fromDatabase(
                 source.config(), List.of("schedule", name), () -> reader(source).find(name));
         return Page.live(
@@ -210,7 +211,7 @@ public final class SchedulePages {
     /** Removing cannot be undone, so it has a page of its own that names the schedule. */
     private Page removal(Visit visit) {
         SourceChoice source = SourceChoice.of(backend, visit.request());
-        String name = visit.request().required("name");
+        String name = TypedText.trim(visit.request().required("name"));
         return Page.still(
                 "Remove the schedule " + name + source.suffix(),
                 source.command("schedules", "remove", name),
@@ -257,7 +258,7 @@ public final class SchedulePages {
 
     private Routes.ActionResult change(Request request, Action action) {
         SourceChoice source = SourceChoice.of(backend, request);
-        String name = request.required("name");
+        String name = TypedText.trim(request.required("name"));
         String why = request.parameter("why").orElse("");
         ScheduleAdmin admin = new ScheduleAdmin(source.config());
         ScheduleAdmin.Change change = switch (action) {

@@ -22,6 +22,7 @@ import io.tailrace.contract.SafeText;
 import io.tailrace.operations.OperatorDatabase;
 import io.tailrace.operations.TimeText;
 import io.tailrace.operations.TimeWindow;
+import io.tailrace.operations.TypedText;
 import io.tailrace.operations.search.RowSearch;
 import io.tailrace.operations.search.Story;
 import j2html.tags.DomContent;
@@ -50,7 +51,7 @@ final class StoryPage {
 
     Page show(Visit visit, String wanted) {
         Request request = visit.request();
-        if (wanted.isBlank()) {
+        if (TypedText.trim(wanted).isEmpty()) {
             return Page.still(
                     "Story",
                     List.of(),
@@ -59,7 +60,7 @@ final class StoryPage {
         }
         TimeFields times = new TimeFields(request, backend.clock().instant());
         DomContent timeForm = Ui.filters("find", Ui.hidden(Map.of("q", wanted)), times.fields());
-        String title = "Story of " + SafeText.of(wanted.strip());
+        String title = "Story of " + SafeText.of(TypedText.trim(wanted));
         if (times.window().isEmpty()) {
             return Page.still(title, List.of(), timeForm);
         }

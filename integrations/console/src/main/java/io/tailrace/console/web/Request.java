@@ -1,5 +1,6 @@
 package io.tailrace.console.web;
 
+import io.tailrace.operations.TypedText;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;
@@ -46,6 +47,11 @@ public record Request(
     /** Returns empty for a parameter that is absent or empty. */
     public Optional<String> parameter(String name) {
         return Optional.ofNullable(parameters.get(name)).filter(value -> !value.isEmpty());
+    }
+
+    /** Returns a parameter that is a name, without its outer blanks. */
+    public Optional<String> trimmed(String name) {
+        return parameter(name).map(TypedText::trim).filter(value -> !value.isEmpty());
     }
 
     public String required(String name) {

@@ -71,10 +71,10 @@ class FlowPagesTest {
                 send(console, "POST", "command-reschedule", command + "&at=2999-01-01T09:00");
                 shows(console, "commands", command, "2999-01-01 09:00:00 UTC", "Run now", "--source west");
                 send(console, "POST", "command-run-now", command);
-                send(console, "POST", "name-pause", command + "&channel=commands&why=maintenance");
+                send(console, "POST", "name-pause", "source=west&name=*&channel=commands&why=maintenance");
                 shows(console, "commands", "", "state=paused");
                 shows(console, "names", "", "maintenance", "An operator must resume it");
-                send(console, "POST", "name-resume", command + "&channel=commands");
+                send(console, "POST", "name-resume", "source=west&name=*&channel=commands");
                 send(console, "POST", "command-cancel", command);
                 shows(console, "command", command, ">cancelled</span>");
             }

@@ -144,7 +144,8 @@ final class ReplayCodec {
                 new TimeWindow(Instant.parse(in.readString()), Instant.parse(in.readString())),
                 optional.get(),
                 optional.get(),
-                Optional.empty()));
+                Optional.empty(),
+                false));
     }
 
     static <T> void writeAll(ByteWriter out, Collection<T> items, Consumer<T> writer) {

@@ -68,12 +68,14 @@ class HistoryPipelineTest {
             });
             assertThat(pipeline.run("history"))
                     .contains(
+                            "MAX RUN",
                             "shop.work began to fail",
                             "shop.work got dead letters: rejected",
                             "25 events delivered, 1 row completed, 3 failures, 2 new dead letters.");
             String json = pipeline.run("history --since 1h -o json");
             assertThat(json)
                     .contains("\"dead-letters\"")
+                    .containsPattern("\"maxDurationMs\" ?: ?\\d")
                     .containsPattern("\"events\" ?: ?null")
                     .doesNotContain(SECRET);
 

@@ -1,0 +1,209 @@
+package io.tailrace.operations.work;
+
+import io.tailrace.contract.SafeText;
+import io.tailrace.contract.config.IneffectiveSettings;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.name.NamePattern;
+import io.tailrace.contract.name.RowName;
+import io.tailrace.contract.name.Topics;
+import io.tailrace.contract.record.BreakerScope;
+import io.tailrace.contract.record.PauseKind;
+import io.tailrace.operations.NamedSql;
+import io.tailrace.operations.OperationFailedException;
+import io.tailrace.operations.OperatorDatabase;
+import io.tailrace.operations.TypedText;
+import io.tailrace.operations.WorkTable;
+import io.tailrace.postgres.Sql;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * Turns what an operator has typed into the pauses of one channel, and says what these leave running. The verbs and the
+ * console share it. Thread-safe.
+ */
+public final class PauseRequests {
+
+    /** 32 MiB. No index covers names, so only the end of a larger table is searched for versions. */
+    private static final int SEARCHED_PAGES = 4_096;
+
+    private static final String PAGES = "SELECT pg_relation_size(?::regclass) / current_setting('block_size')::bigint";
+
+    private static final String NAMES = """
+            SELECT DISTINCT r.${name} FROM ${table} r
+            WHERE r.ctid > '(${first_page},0)' AND ${channel r} = ? AND r.${name} LIKE ? ORDER BY 1""";
+
+    /** Reads both tables if the tenant is absent, which only a mistyped request costs. */
+    private static final String HAS_TENANT = """
+            SELECT EXISTS (SELECT FROM ${schema.pause} WHERE substring(name FROM '@(.*)') = ?)
+                OR EXISTS (SELECT FROM ${commands} WHERE tenant_id = ?) OR EXISTS (SELECT FROM ${outbox} WHERE tenant_id = ?)""";
+
+    private static final String PAUSES = "SELECT name FROM ${schema.pause} WHERE subscription = ? AND kind = ?";
+
+    private final TailraceConfig config;
+    private final OperatorDatabase database;
+    private final String channel;
+
+    /**
+     * @param config of one source
+     * @param channel {@code commands} or a subscription, as it was typed
+     */
+    public PauseRequests(TailraceConfig config, String channel) {
+        this.config = config;
+        this.database = new OperatorDatabase(config.source());
+        this.channel = channel;
+    }
+
+    /**
+     * The result for one name.
+     *
+     * @param name of the pause, as it is stored
+     * @param isChanged false if the name was paused already, or was not paused
+     */
+    public record Outcome(String channel, String name, boolean isChanged) {}
+
+    /**
+     * Checked names that are ready to be paused.
+     *
+     * @param warnings why the pause may have no effect
+     */
+    public record Checked(List<String> names, List<String> warnings) {}
+
+    /**
+     * Checks all names, so that a refusal comes before the first pause.
+     *
+     * @param typed names or patterns, each with an optional {@code @} and tenant
+     * @throws IllegalArgumentException with a message for the operator
+     */
+    public Checked check(List<String> typed) {
+        List<String> names = typed.stream().map(this::checkName).toList();
+        List<String> warnings = new ArrayList<>();
+        new KnownChannels(config).check(trimmedChannel()).ifPresent(warnings::add);
+        names.forEach(name ->
+                IneffectiveSettings.ofPause(config, trimmedChannel(), name).ifPresent(warnings::add));
+        return new Checked(names, warnings);
+    }
+
+    private String checkName(String typed) {
+        BreakerScope scope = withTrimmedName(typed);
+        TypedText.impossibleName(
+                        scope.name(), trimmedChannel().equals(Topics.COMMANDS) ? RowName::command : RowName::event)
+                .or(() -> Optional.ofNullable(scope.tenant()).flatMap(this::objectionToTenant))
+                .ifPresent(objection -> {
+                    throw new IllegalArgumentException(objection);
+                });
+        return scope.text();
+    }
+
+    private Optional<String> objectionToTenant(String tenant) {
+        Optional<String> objection = tenant.isEmpty() || tenant.contains("*")
+                ? Optional.of(
+                        "No row has the tenant '%s'. Give one tenant's exact id, or only the name for all tenants."
+                                .formatted(SafeText.of(tenant)))
+                : TypedText.objection(Optional.empty(), Optional.empty(), Optional.of(tenant));
+        String sql = NamedSql.of(config.source().tables()).fill(HAS_TENANT);
+        return objection.filter(any -> !database.call(
+                "looking for the tenant", connection -> Sql.isTrue(connection, sql, tenant, tenant, tenant)));
+    }
+
+    /** @param name one of {@link Checked#names} */
+    public Outcome pause(String name, String by, String why) {
+        return new Outcome(trimmedChannel(), name, admin(trimmedChannel()).pause(name, by, why));
+    }
+
+    /** Like {@link KnownChannels#check}, but accepts any channel that has a pause, however it came there. */
+    public Optional<String> checkForResume() {
+        boolean hasPause = PauseAdmin.pausedChannels(config.source(), database).stream()
+                .anyMatch(TypedText.spellings(channel)::contains);
+        return hasPause ? Optional.empty() : new KnownChannels(config).check(trimmedChannel());
+    }
+
+    /** Tries the exact text first, because SQL can pause any text. A tenant is never trimmed. */
+    public Outcome resume(String typed) {
+        String trimmed = withTrimmedName(typed).text();
+        for (String spelling : TypedText.spellings(channel)) {
+            for (String name : Stream.of(typed, trimmed).distinct().toList()) {
+                if (admin(spelling).resume(name)) {
+                    return new Outcome(spelling, name, true);
+                }
+            }
+        }
+        return new Outcome(trimmedChannel(), trimmed, false);
+    }
+
+    /**
+     * Says which other versions of a paused name go on running. Never fails, because the pause is already in force.
+     *
+     * @param name one of {@link Checked#names}
+     */
+    public Optional<String> runningVersions(String name) {
+        BreakerScope scope = BreakerScope.parse(name);
+        String base = scope.name().replaceFirst("\\.v([1-9][0-9]*|\\*)$", "");
+        if (base.endsWith("*")) {
+            return Optional.empty();
+        }
+        Versions versions;
+        try {
+            versions = OperatorDatabase.forConsole(config.source())
+                    .call("looking for versions", connection -> readVersions(connection, base, scope));
+        } catch (OperationFailedException e) {
+            versions = new Versions(List.of(), false);
+        }
+        return versions.describe(base);
+    }
+
+    /** @param isComplete false if the table was not searched whole */
+    private record Versions(List<String> running, boolean isComplete) {
+
+        Optional<String> describe(String base) {
+            if (running.isEmpty()) {
+                return isComplete
+                        ? Optional.empty()
+                        : Optional.of("If %s has other versions, they go on running until they are paused too."
+                                .formatted(base));
+            }
+            return Optional.of("Each version has its own pause, so these go on running: %s%s."
+                    .formatted(String.join(", ", running), isComplete ? "" : ", and any that only older rows have"));
+        }
+    }
+
+    private Versions readVersions(Connection connection, String base, BreakerScope paused) throws SQLException {
+        NamedSql sql = WorkTable.of(trimmedChannel()).sql(config.source().tables());
+        long pages = Sql.one(connection, PAGES, row -> row.getLong(1), sql.fill("${table}"));
+        List<String> pauses = Sql.list(
+                connection, sql.fill(PAUSES), row -> row.getString(1), trimmedChannel(), PauseKind.PAUSED.text());
+        NamePattern pattern = new NamePattern(base);
+        List<String> names = Sql.list(
+                connection,
+                sql.with("first_page", Math.max(0, pages - SEARCHED_PAGES)).fill(NAMES),
+                row -> row.getString(1),
+                trimmedChannel(),
+                pattern.like() + "%");
+        return new Versions(
+                names.stream()
+                        .filter(name -> RowName.command(name)
+                                .name()
+                                .filter(valid -> pattern.matches(valid.unversioned()))
+                                .isPresent())
+                        .filter(name -> pauses.stream()
+                                .noneMatch(pause -> BreakerScope.parse(pause).covers(name, paused.tenant())))
+                        .toList(),
+                pages <= SEARCHED_PAGES);
+    }
+
+    private static BreakerScope withTrimmedName(String typed) {
+        BreakerScope scope = BreakerScope.parse(typed);
+        return new BreakerScope(TypedText.trim(scope.name()), scope.tenant());
+    }
+
+    private String trimmedChannel() {
+        return TypedText.trim(channel);
+    }
+
+    private PauseAdmin admin(String spelling) {
+        return PauseAdmin.ofEvents(config.source(), spelling);
+    }
+}
