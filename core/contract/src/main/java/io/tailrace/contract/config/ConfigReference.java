@@ -1,6 +1,7 @@
 package io.tailrace.contract.config;
 
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -116,7 +117,7 @@ public final class ConfigReference {
             page.append("\n## ").append(section).append("\n\n");
             page.append(introduction(section)).append('\n');
             page.append("| setting | value | default | meaning |\n|---|---|---|---|\n");
-            keys.forEach(key -> page.append(formatRow(key)));
+            keys.forEach(key -> page.append(formatRow(key, all)));
         });
         return page.toString();
     }
@@ -213,10 +214,21 @@ public final class ConfigReference {
         return sections;
     }
 
-    private static String formatRow(ConfigKey<?> key) {
+    private static String formatRow(ConfigKey<?> key, List<ConfigKey<?>> all) {
         String range = key.type().range().isEmpty() ? "" : "; " + key.type().range();
         return "| `%s` | %s | %s | %s |\n"
-                .formatted(key.path(), key.type().displayName() + range, formatDefault(key), key.description());
+                .formatted(key.path(), key.type().displayName() + range, formatDefault(key), meaning(key, all));
+    }
+
+    /** Of several keys with one description, the least nested has the text, and the others refer to that key. */
+    private static String meaning(ConfigKey<?> key, List<ConfigKey<?>> all) {
+        String described = all.stream()
+                .filter(other -> other.description().equals(key.description()))
+                .map(ConfigKey::path)
+                .min(Comparator.comparingLong(
+                        path -> path.chars().filter(c -> c == '.').count()))
+                .orElseThrow();
+        return described.equals(key.path()) ? key.description() : "As for `%s`.".formatted(described);
     }
 
     private static String formatDefault(ConfigKey<?> key) {

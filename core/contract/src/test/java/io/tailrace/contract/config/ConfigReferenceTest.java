@@ -16,4 +16,12 @@ class ConfigReferenceTest {
     void noKeyIsListedTwice() {
         assertThat(ConfigKeys.ALL.stream().map(ConfigKey::path)).doesNotHaveDuplicates();
     }
+
+    @Test
+    void aSharedDescriptionIsPrintedOnceAtTheLeastNestedKey() {
+        assertThat(ConfigReference.markdown())
+                .containsOnlyOnce("The delay before the first retry.")
+                .containsPattern("`router.retry.base` .* The delay before the first retry.")
+                .containsPattern("`executor.retry.base` .* `10s` \\| As for `router.retry.base`.");
+    }
 }

@@ -1,7 +1,11 @@
 package io.tailrace.system.surface;
 
 import io.tailrace.testkit.ReferencePage;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -18,7 +22,7 @@ final class CliPage {
 
     static final List<String> OPTION_COLUMNS = List.of("option", "meaning");
 
-    /** These mean the same for every verb that takes them, so the page describes them once. */
+    /** Verbs of every kind take these, so the page describes them before the verbs. */
     private static final Set<String> COMMON_OPTIONS =
             Set.of("--config", "--source", "--output", "--full", "--watch", "--by", "--why");
 
@@ -28,8 +32,16 @@ final class CliPage {
 
     private final CommandLine root;
 
+    /** For each option's row, the verbs that have it, in the order of the page. */
+    private final Map<List<String>, List<CommandLine>> verbsByOption = new HashMap<>();
+
     CliPage(CommandLine root) {
         this.root = root;
+        descendants(root)
+                .forEach(verb -> options(verb)
+                        .forEach(option -> verbsByOption
+                                .computeIfAbsent(row(option), absent -> new ArrayList<>())
+                                .add(verb)));
     }
 
     List<List<String>> exitCodes() {
@@ -40,8 +52,8 @@ final class CliPage {
 
     List<List<String>> commonOptions() {
         return descendants(root)
-                .flatMap(verb -> verb.getCommandSpec().options().stream())
-                .filter(option -> COMMON_OPTIONS.contains(option.longestName()))
+                .flatMap(CliPage::options)
+                .filter(this::isCommon)
                 .map(CliPage::row)
                 .distinct()
                 .sorted((one, other) -> one.get(0).compareTo(other.get(0)))
@@ -72,20 +84,42 @@ final class CliPage {
         if (spec.subcommands().isEmpty()) {
             Help help = new Help(spec, Help.defaultColorScheme(Help.Ansi.OFF));
             text.append(block(USAGE + help.synopsis(USAGE.length())))
-                    .append(ownOptions(spec))
+                    .append(ownOptions(verb))
                     .append(block(String.join("\n", spec.usageMessage().footer())));
         }
         return text.toString();
     }
 
-    private static String ownOptions(CommandSpec verb) {
-        Stream<OptionSpec> options = verb.options().stream()
-                .filter(option -> !option.usageHelp() && !option.versionHelp())
-                .filter(option -> !COMMON_OPTIONS.contains(option.longestName()));
-        List<List<String>> rows = Stream.concat(verb.positionalParameters().stream(), options)
-                .map(CliPage::row)
-                .toList();
+    /** Describes the verb's arguments and options. The options that an earlier verb describes share a row with a link. */
+    private String ownOptions(CommandLine verb) {
+        List<List<String>> rows = new ArrayList<>();
+        verb.getCommandSpec().positionalParameters().forEach(parameter -> rows.add(row(parameter)));
+        Map<CommandLine, List<String>> shared = new LinkedHashMap<>();
+        options(verb).filter(option -> !isCommon(option)).forEach(option -> {
+            CommandLine first = verbsWith(option).get(0);
+            if (first.equals(verb)) {
+                rows.add(row(option));
+            } else {
+                shared.computeIfAbsent(first, absent -> new ArrayList<>()).add("`" + option.longestName() + "`");
+            }
+        });
+        shared.forEach((first, names) ->
+                rows.add(List.of(String.join(", ", names), "As for %s.".formatted(link(name(first), first)))));
         return rows.isEmpty() ? "" : "\n" + ReferencePage.table(OPTION_COLUMNS, rows);
+    }
+
+    /** A verb that gives such an option a meaning of its own describes the option in its section. */
+    private boolean isCommon(OptionSpec option) {
+        return COMMON_OPTIONS.contains(option.longestName())
+                && verbsWith(option).size() > 1;
+    }
+
+    private List<CommandLine> verbsWith(OptionSpec option) {
+        return verbsByOption.getOrDefault(row(option), List.of());
+    }
+
+    private static Stream<OptionSpec> options(CommandLine verb) {
+        return verb.getCommandSpec().options().stream().filter(option -> !option.usageHelp() && !option.versionHelp());
     }
 
     private static List<String> row(ArgSpec argument) {
@@ -126,7 +160,11 @@ final class CliPage {
     }
 
     private static String link(CommandLine verb) {
-        return "[`%s`](#%s)".formatted(verb.getCommandName(), name(verb).replace(' ', '-'));
+        return link(verb.getCommandName(), verb);
+    }
+
+    private static String link(String text, CommandLine verb) {
+        return "[`%s`](#%s)".formatted(text, name(verb).replace(' ', '-'));
     }
 
     /** Returns the verb's name without that of the program, such as {@code dlq list}. */
