@@ -33,6 +33,12 @@ for (const [words, rightPage] of [
   ['Quarkus', /^\/docs\/use\/java\.html#quarkus-and-jta|^\/examples\/quarkus\//],
   ['cron', /^\/docs\/use\/schedules\.html/],
   ['max-running', /^\/docs\/use\/limits\.html/],
+  ['how to set retries', /^\/docs\/use\/retries\.html/],
+  ['configure retries', /^\/docs\/use\/retries\.html/],
+  ['use Quarkus', /^\/docs\/use\/java\.html#quarkus-and-jta/],
+  ['how do I replay a dead letter?', /^\/docs\/run\/dead-letters\.html/],
+  ['what happens when Kafka is down', /^\/docs\/run\/outages\.html/],
+  ['subscribe to events', /^\/docs\/use\/subscriptions\.html/],
 ]) {
   test(`the first three results for ${words} have the right page`, async ({page}) => {
     await open(page, '/');
