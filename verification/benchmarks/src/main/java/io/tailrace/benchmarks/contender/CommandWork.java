@@ -21,7 +21,7 @@ public final class CommandWork {
     private CommandWork() {}
 
     /** Runs a command. The caller controls the transaction. */
-    static void run(Connection connection, byte[] payload, String key) throws SQLException {
+    public static void run(Connection connection, byte[] payload, String key) throws SQLException {
         long now = ResourceUsage.nowMicros();
         try (PreparedStatement statement = connection.prepareStatement(INSERT_EFFECT)) {
             statement.setLong(1, RowNumber.find(payload));

@@ -25,6 +25,11 @@ public record CpuTimes(long processNanos, Map<String, Long> nanosByThread, Map<S
         return NativeThreads.nanos().getOrDefault("compiler", 0L);
     }
 
+    /** The CPU time of this JVM's child processes that have exited; 0 where the system does not tell it. */
+    public static long exitedChildrenNanos() {
+        return NativeThreads.exitedChildrenNanos(ProcessHandle.current().pid());
+    }
+
     public static CpuTimes now(long postmaster) {
         long process = ((OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean()).getProcessCpuTime();
         ThreadMXBean threads = ManagementFactory.getThreadMXBean();

@@ -27,6 +27,7 @@ import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.LongSupplier;
@@ -45,11 +46,11 @@ public final class TailracePipeline implements ContenderPipeline {
 
     private volatile boolean halted;
 
-    public TailracePipeline(ServerAddresses servers, BenchmarkDatabase database, Map<String, String> settings) {
+    public TailracePipeline(ServerAddresses servers, BenchmarkDatabase database, Map<String, ?> settings) {
         file = new ConfigTree(servers.postgresPort(), database.name(), servers.bootstrapServers())
                 .set("router.instance-id", "bench");
         settings.forEach(file::set);
-        workers = settings.getOrDefault("executor.workers", HttpClientPipeline.DEFAULT_THREADS);
+        workers = Objects.toString(settings.get("executor.workers"), HttpClientPipeline.DEFAULT_THREADS);
         file.set("router.state-directory", stores.toString());
     }
 
@@ -126,7 +127,7 @@ public final class TailracePipeline implements ContenderPipeline {
         return withExecutor(handlers.build());
     }
 
-    TailracePipeline withExecutor(Handlers handlers) {
+    public TailracePipeline withExecutor(Handlers handlers) {
         SimpleMeterRegistry registry = newRegistry();
         parts.add(new CommandExecutor(config(), handlers, registry, Clock.systemUTC()));
         delivered = () -> registry.find("tailrace.executor.processed").tag("outcome", "completed").counters().stream()

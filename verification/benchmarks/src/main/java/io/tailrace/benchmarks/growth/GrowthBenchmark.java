@@ -5,13 +5,17 @@ import io.tailrace.benchmarks.harness.BenchmarkPostgres;
 import io.tailrace.benchmarks.harness.ContenderJvm;
 import io.tailrace.embedded.Directories;
 import io.tailrace.embedded.EmbeddedBroker;
+import io.tailrace.embedded.EmbeddedPostgres;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.LinkedHashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Callable;
+import java.util.regex.Pattern;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Help.Visibility;
 import picocli.CommandLine.Option;
 
 /** Measures how time and heap grow with the amount of data, by running each {@link GrowthItem} at two sizes. */
@@ -22,8 +26,23 @@ import picocli.CommandLine.Option;
         mixinStandardHelpOptions = true)
 public final class GrowthBenchmark implements Callable<Integer> {
 
-    @Option(names = "--items", split = ",", description = "Items to measure, separated by commas.")
-    private List<GrowthItem> items = List.of(GrowthItem.values());
+    @Option(
+            names = "--items",
+            split = ",",
+            paramLabel = "ITEM[=SIZE[:SIZE]]",
+            mapFallbackValue = "",
+            showDefaultValue = Visibility.NEVER,
+            description = "Items to measure, each at its usual sizes or at the given ones. By default, all.")
+    private Map<GrowthItem, String> items = new LinkedHashMap<>();
+
+    @Option(
+            names = "--lines",
+            paramLabel = "REGEX",
+            description = "Of an installation's lines, only those whose name begins with a match.")
+    private Pattern lines = Pattern.compile(".");
+
+    @Option(names = "--patience", description = "Seconds after which a line of an installation is given up.")
+    private int patience = 120;
 
     @Option(names = "--scale-down", description = "Divides all row counts by this number, 1 to 100.")
     private int divisor = 1;
@@ -37,11 +56,20 @@ public final class GrowthBenchmark implements Callable<Integer> {
             System.err.println("--scale-down must be 1 to 100");
             return CommandLine.ExitCode.USAGE;
         }
+        if (!items.values().stream().allMatch(sizes -> sizes.matches("(\\d+(:\\d+)?)?"))) {
+            System.err.println("--items takes one size or two, as in due-burst=20000:200000");
+            return CommandLine.ExitCode.USAGE;
+        }
+        if (items.isEmpty()) {
+            List.of(GrowthItem.values()).forEach(item -> items.put(item, ""));
+        }
         Path directory = Directories.createTemporary("tailrace-growth-");
         try (EmbeddedBroker broker = EmbeddedBroker.builder()
                         .setting("log.segment.delete.delay.ms", "0")
                         .start();
-                BenchmarkPostgres postgres = BenchmarkPostgres.start(OutboxKind.COMMANDS);
+                BenchmarkPostgres postgres = BenchmarkPostgres.start(
+                        OutboxKind.COMMANDS,
+                        EmbeddedPostgres.builder().setting("shared_preload_libraries", "pg_stat_statements"));
                 ContenderJvm jvm = new ContenderJvm(
                         "the measured JVM",
                         List.of(
@@ -54,13 +82,15 @@ public final class GrowthBenchmark implements Callable<Integer> {
                                 broker.bootstrapServers(),
                                 Long.toString(postgres.postmasterPid()),
                                 Integer.toString(divisor),
-                                directory.toString()),
+                                directory.toString(),
+                                lines.pattern(),
+                                Integer.toString(patience)),
                         directory.resolve("growth.log"))) {
             System.out.printf(
                     "Each column: small, large, ratio. Heap %s, %d cores, PostgreSQL %s, Java %s%n",
                     heap, Runtime.getRuntime().availableProcessors(), postgres.version(), Runtime.version());
-            for (GrowthItem item : new LinkedHashSet<>(items)) {
-                jvm.send(item.name());
+            for (GrowthItem item : items.keySet()) {
+                jvm.send(item.name() + " " + items.get(item));
                 System.out.println(
                         jvm.await(item.name() + " ", Duration.ofDays(1)).replace("\t", System.lineSeparator()));
             }

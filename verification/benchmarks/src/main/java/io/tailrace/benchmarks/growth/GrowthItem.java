@@ -189,13 +189,76 @@ enum GrowthItem {
         void measure(GrowthTrial trial, int size) throws Exception {
             SlowCases.quota(trial, size);
         }
+    },
+
+    DUE_BURST("commands due at one time", 20_000, 200_000) {
+        @Override
+        void measure(GrowthTrial trial, int size) throws Exception {
+            BusyCases.dueBurst(trial, size);
+        }
+    },
+
+    ONE_KEY("idle subscriptions", 0, 20) {
+        @Override
+        void measure(GrowthTrial trial, int size) throws Exception {
+            BusyCases.oneKey(trial, size);
+        }
+    },
+
+    INSTALLATION("per cent of the large installation", 10, 100) {
+        @Override
+        void measure(GrowthTrial trial, int size) throws Exception {
+            InstallationLines.measure(trial, new Shape(trial, size));
+        }
+    },
+
+    COMMAND_TABLE("finished commands", 2_000_000, 20_000_000) {
+        @Override
+        void measure(GrowthTrial trial, int size) throws Exception {
+            InstallationLines.commandTable(trial, size);
+        }
+    },
+
+    NAMES("names of each kind", 500, 5_000) {
+        @Override
+        void measure(GrowthTrial trial, int size) throws Exception {
+            InstallationLines.measure(trial, Shape.small(trial).names(size));
+        }
+    },
+
+    TENANTS("tenants", 5_000, 50_000) {
+        @Override
+        void measure(GrowthTrial trial, int size) throws Exception {
+            InstallationLines.measure(trial, Shape.small(trial).tenants(size));
+        }
+    },
+
+    IDLE_SCHEDULES("schedules", 2_000, 20_000) {
+        @Override
+        void measure(GrowthTrial trial, int size) throws Exception {
+            InstallationLines.measure(trial, Shape.small(trial).schedules(size));
+        }
+    },
+
+    PARTITIONS("partitions", 3, 30) {
+        @Override
+        void measure(GrowthTrial trial, int size) throws Exception {
+            InstallationLines.measure(trial, Shape.small(trial).partitions(size));
+        }
+    },
+
+    LARGE_ROWS("kB in each row", 20, 200) {
+        @Override
+        void measure(GrowthTrial trial, int size) throws Exception {
+            InstallationLines.measure(trial, Shape.small(trial).kilobytes(size));
+        }
     };
 
     private static final String ASYNCHRONOUS = "SET synchronous_commit = off";
     static final String EVENTS = "outbox (event_name, ordering_key, payload) SELECT 'sales.order-placed'";
     static final String COMMANDS = "internal_command (command_name, ordering_key, payload) SELECT 'send-reminder'";
     static final String ROUTED = "tailrace.router.routed";
-    private static final String SCHEDULED = "tailrace.router.scheduled.commands";
+    static final String SCHEDULED = "tailrace.router.scheduled.commands";
     static final String PROCESSED = "tailrace.executor.processed";
 
     /** Commands that show that all partitions are served, or how late. */
@@ -214,6 +277,11 @@ enum GrowthItem {
     }
 
     abstract void measure(GrowthTrial trial, int size) throws Exception;
+
+    /** Whether {@code --scale-down} divides the sizes. The other items divide their rows themselves. */
+    boolean countsRows() {
+        return !Set.of(PAYLOADS, ONE_KEY, INSTALLATION, PARTITIONS, LARGE_ROWS).contains(this);
+    }
 
     /** The name in the report and on the command line. */
     @Override

@@ -30,21 +30,21 @@ import picocli.CommandLine.Model.CommandSpec;
 /** Measures the steps of one growth benchmark workload at one size, on a new database and new topics. Single use. */
 final class GrowthTrial {
 
-    static final List<String> COLUMNS =
-            List.of("wall ms", "CPU ms", "servers' CPU ms", "live heap MiB", "peak heap MiB");
+    static final String WALL = "wall ms";
+    static final String CPU = "CPU ms";
 
     private static final Duration TIMEOUT = Duration.ofMinutes(30);
 
     /** Connects to another database of the same server. */
-    private final SqlRunner server;
+    final SqlRunner server;
 
     final SqlRunner sql;
     final GrowthProcess process;
-    private final DatabaseSetup setup;
-    private final BenchmarkDatabase database;
+    final DatabaseSetup setup;
+    final BenchmarkDatabase database;
     private final ConfigTree config;
     private final Path configFile;
-    private final Map<String, List<Double>> figures = new LinkedHashMap<>();
+    private final Map<String, Map<String, Double>> figures = new LinkedHashMap<>();
 
     interface Step {
         void run() throws Exception;
@@ -61,8 +61,8 @@ final class GrowthTrial {
         this.configFile = process.directory().resolve(name + ".yml");
     }
 
-    /** Returns the {@link #COLUMNS} of each step. */
-    Map<String, List<Double>> run(GrowthItem item, int size) throws Exception {
+    /** Returns the figures by step and column. An infinite time means that the step was given up. */
+    Map<String, Map<String, Double>> run(GrowthItem item, int size) throws Exception {
         server.execute("CREATE DATABASE " + database.name());
         setup.create();
         setup.clearBacklog();
@@ -82,7 +82,7 @@ final class GrowthTrial {
     }
 
     /** Returns an engine and a router with an empty state directory, not yet started. */
-    TailracePipeline pipeline(Map<String, String> settings) {
+    TailracePipeline pipeline(Map<String, ?> settings) {
         return new TailracePipeline(process.servers(), database, settings)
                 .withEngine()
                 .withRouter();
@@ -142,17 +142,20 @@ final class GrowthTrial {
         System.gc();
         double liveMiB =
                 ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed() / 1024.0 / 1024;
-        put(
-                name,
-                wallMillis,
-                ownMillis(after) - ownMillis(before),
-                serverMillis(after) - serverMillis(before),
-                liveMiB,
-                Math.max(liveMiB, peakMiB));
+        put(name, WALL, wallMillis);
+        put(name, CPU, ownMillis(after) - ownMillis(before));
+        put(name, "servers' CPU ms", serverMillis(after) - serverMillis(before));
+        put(name, "live heap MiB", liveMiB);
+        put(name, "peak heap MiB", Math.max(liveMiB, peakMiB));
     }
 
-    void put(String name, Double... columns) {
-        figures.put(name, List.of(columns));
+    /** Adds a line with a single figure, whose unit is milliseconds unless the name says otherwise. */
+    void put(String name, double figure) {
+        put(name, WALL, figure);
+    }
+
+    void put(String name, String column, double figure) {
+        figures.computeIfAbsent(name, any -> new LinkedHashMap<>()).put(column, figure);
     }
 
     private static double ownMillis(CpuTimes times) {

@@ -24,9 +24,12 @@ public final class BenchmarkPostgres implements AutoCloseable {
 
     /** Starts a durable server on which no autovacuum or checkpoint interrupts a measurement. */
     public static BenchmarkPostgres start(OutboxKind outbox) throws SQLException {
+        return start(outbox, EmbeddedPostgres.builder());
+    }
+
+    public static BenchmarkPostgres start(OutboxKind outbox, EmbeddedPostgres.Builder server) throws SQLException {
         BenchmarkPostgres postgres = new BenchmarkPostgres(
-                EmbeddedPostgres.builder()
-                        .setting("autovacuum", "off")
+                server.setting("autovacuum", "off")
                         .setting("checkpoint_timeout", "1h")
                         .setting("max_wal_size", "64GB")
                         .start(),

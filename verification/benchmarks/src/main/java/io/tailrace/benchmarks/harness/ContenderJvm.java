@@ -39,7 +39,7 @@ public final class ContenderJvm extends JavaProcess {
     }
 
     /** Unlike {@link #usage}, this gives the JVM no work. */
-    Duration cpuTime() {
+    public Duration cpuTime() {
         return process.info().totalCpuDuration().orElse(Duration.ZERO);
     }
 

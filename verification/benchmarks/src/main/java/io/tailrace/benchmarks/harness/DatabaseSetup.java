@@ -41,7 +41,7 @@ public record DatabaseSetup(BenchmarkDatabase database, OutboxKind outbox, SqlRu
     }
 
     /** Makes later drains start at the current WAL position. */
-    private void skipBacklog() throws SQLException {
+    public void skipBacklog() throws SQLException {
         dropSlot(templateSlot());
         sql.execute("SELECT pg_create_logical_replication_slot('%s', 'pgoutput')".formatted(templateSlot()));
     }

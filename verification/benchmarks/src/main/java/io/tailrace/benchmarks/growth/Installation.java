@@ -1,0 +1,195 @@
+package io.tailrace.benchmarks.growth;
+
+import io.tailrace.benchmarks.contender.CommandWork;
+import io.tailrace.benchmarks.contender.TailracePipeline;
+import io.tailrace.benchmarks.harness.BenchmarkTopics;
+import io.tailrace.contract.name.Topics;
+import io.tailrace.embedded.harness.Wait;
+import io.tailrace.executor.handler.CommandContext;
+import io.tailrace.executor.handler.CommandHandler;
+import io.tailrace.executor.handler.EventContext;
+import io.tailrace.executor.handler.EventHandler;
+import io.tailrace.executor.handler.Handlers;
+import io.tailrace.executor.handler.Result;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+
+/**
+ * A service of a given {@link Shape}, with engine, router and executor in this JVM and with the default settings. Each
+ * subscription handles all events, which have two destinations. Each handler inserts one effect. Not thread-safe.
+ */
+final class Installation implements AutoCloseable {
+
+    static final String EVENTS = "outbox (event_name";
+    static final String COMMANDS = "internal_command (command_name";
+
+    /** The handlers reject the rows whose key begins with this. */
+    private static final String BAD_KEY = "bad-";
+
+    /** Spreads rows over six days that end two hours ago, so that none expires and {@code verify} leaves them alone. */
+    private static final String OLD_ROWS = """
+            (SELECT n, at, overlay(lpad(to_hex(micros / 1000), 12, '0') || '7000' || '8' || lpad(to_hex(n), 15, '0')
+                    PLACING '%3$s' FROM 18)::uuid AS id
+                FROM generate_series(1, %1$s) n, LATERAL (SELECT %2$s + n * (518400000000 / %1$s) AS micros) m,
+                    LATERAL (SELECT to_timestamp(micros / 1e6::float8) AS at) t) old""";
+
+    final Shape shape;
+    final Map<String, Object> settings = new HashMap<>();
+    final TailracePipeline pipeline;
+    private final GrowthTrial trial;
+    private final long firstMicros = (System.currentTimeMillis() - 146 * 3_600_000L) * 1000;
+
+    Installation(GrowthTrial trial, Shape shape) throws Exception {
+        this.trial = trial;
+        this.shape = shape;
+        Topics names = new Topics(trial.database.namespace());
+        try (BenchmarkTopics topics =
+                new BenchmarkTopics(trial.process.servers().bootstrapServers(), 1)) {
+            topics.reset(Set.of(), List.of(names.defaultDestination("sales"), names.defaultDestination("billing")));
+        }
+        settings.put("topics.partitions", shape.partitions);
+        Handlers.Builder handlers = Handlers.builder()
+                .add(new Jobs(IntStream.range(0, shape.names)
+                        .mapToObj(n -> "job-" + n)
+                        .collect(Collectors.toSet())));
+        for (int n = 0; n < shape.subscriptions; n++) {
+            settings.put("subscriptions.team-" + n + ".events", List.of("sales.*", "billing.*"));
+            handlers.add(new Subscriber("team-" + n));
+        }
+        pipeline = trial.pipeline(settings).withExecutor(handlers.build());
+    }
+
+    /** Writes finished rows and schedules, before the start. The engine never sees them, so Kafka lacks their records. */
+    void writeHistory(int commands) throws Exception {
+        String rest = "'order-' || n / 5, 'tenant-' || n %% %s, (%s)::json".formatted(shape.tenants, shape.payload);
+        List<String> inserts = new ArrayList<>(List.of("""
+                INSERT INTO tailrace.internal_command
+                    (id, command_name, ordering_key, tenant_id, payload, run_at, created_at, completed_at, status)
+                SELECT id, %s, %s, at, at, at, 'COMPLETED' FROM %s""".formatted(commandName(), rest, oldRows(commands, 'c'))));
+        inserts.add("""
+                INSERT INTO tailrace.outbox (id, event_name, ordering_key, tenant_id, payload, occurred_at)
+                SELECT id, %s, %s, at FROM %s""".formatted(eventName(), rest, oldRows(shape.events, 'e')));
+        inserts.add("""
+                INSERT INTO tailrace.delivery (subscription, event_id, event_name, source, ordering_key, created_at, completed_at, status)
+                SELECT 'team-' || n %% %s, id, %s, '%s', 'order-' || n / 5, at, at, 'COMPLETED' FROM %s""".formatted(
+                Math.max(1, shape.subscriptions), eventName(), trial.config().ceSource(), oldRows(shape.events, 'e')));
+        trial.sql.execute(
+                "ALTER TABLE tailrace.outbox DISABLE TRIGGER USER",
+                "ALTER TABLE tailrace.internal_command DISABLE TRIGGER USER");
+        ExecutorService writers = Executors.newCachedThreadPool();
+        try {
+            List<Future<?>> writes = new ArrayList<>();
+            for (String insert : inserts) {
+                writes.add(writers.submit(() -> {
+                    trial.sql.execute(insert, "VACUUM ANALYZE " + insert.split("\\s+", 4)[2]);
+                    return insert;
+                }));
+            }
+            for (Future<?> write : writes) {
+                write.get();
+            }
+        } finally {
+            writers.shutdown();
+        }
+        trial.sql.execute(trial.sql
+                .texts("SELECT statement FROM tailrace.trigger_repairs()")
+                .toArray(String[]::new));
+        trial.setup.skipBacklog();
+        trial.setup.resetSlot();
+        trial.sql.execute("""
+                SELECT tailrace.declare_schedule('customer-' || n, 'job-0', cron => '0 0 1 1 *', payload => '{}')
+                FROM generate_series(1, %s) n""".formatted(shape.schedules));
+    }
+
+    private String oldRows(int count, char table) {
+        return OLD_ROWS.formatted(Math.max(1, count), firstMicros, table) + " WHERE " + count + " > 0";
+    }
+
+    /** Starts the parts, and waits until every channel has run rows. */
+    void start() throws SQLException {
+        pipeline.start();
+        runTraffic("first-", 100);
+    }
+
+    /** Inserts so many events and so many commands, each with its own key, and waits until they have run. */
+    void runTraffic(String keyPrefix, int rows) throws SQLException {
+        int expected = (int) pipeline.meter(GrowthItem.PROCESSED) + rows * (1 + shape.subscriptions);
+        insert(EVENTS, eventName(), "'" + keyPrefix + "' || n", rows);
+        insert(COMMANDS, commandName(), "'" + keyPrefix + "' || n", rows);
+        trial.await(pipeline, GrowthItem.PROCESSED, expected);
+    }
+
+    /** A third of the dead letters are events with an invalid name, a third are commands, and the subscriptions share the rest. */
+    void writeDeadLetters() throws SQLException {
+        int third = shape.deadLetters / 3;
+        int events = third / Math.max(1, shape.subscriptions);
+        insert(EVENTS, eventName(), "'" + BAD_KEY + "' || n", events);
+        insert(COMMANDS, commandName(), "'" + BAD_KEY + "' || n", third);
+        insert(EVENTS, "'Not a name'", "'invalid-' || n", shape.deadLetters - third - events * shape.subscriptions);
+        trial.await(pipeline, "tailrace.router.dead.letters", shape.deadLetters);
+    }
+
+    /** Inserts rows in one transaction. The name and the key are SQL expressions of the row's number {@code n}. */
+    void insert(String into, String name, String key, int rows) throws SQLException {
+        trial.sql.execute("""
+                INSERT INTO tailrace.%s, ordering_key, tenant_id, payload)
+                SELECT %s, %s, 'tenant-' || n %% %s, (%s)::json FROM generate_series(1, %s) n""".formatted(into, name, key, shape.tenants, shape.payload, rows));
+    }
+
+    /** Returns whether the condition came to hold within the patience. */
+    boolean awaitPatiently(Wait.Condition<SQLException> condition) throws SQLException {
+        // delivered() throws if a part has failed.
+        return Wait.until(trial.process.patience(), 50, () -> pipeline.delivered() >= 0 && condition.holds());
+    }
+
+    private String eventName() {
+        return "CASE n % 2 WHEN 0 THEN 'sales' ELSE 'billing' END || '.happened-' || n % " + shape.names;
+    }
+
+    private String commandName() {
+        return "'job-' || n % " + shape.names;
+    }
+
+    @Override
+    public void close() {
+        pipeline.close();
+    }
+
+    private static Result handle(Connection connection, byte[] payload, String key) throws SQLException {
+        if (key.startsWith(BAD_KEY)) {
+            return Result.rejected("the order is unknown");
+        }
+        CommandWork.run(connection, payload, key);
+        return Result.success();
+    }
+
+    private record Jobs(Set<String> names) implements CommandHandler {
+        @Override
+        public Result handle(CommandContext row) throws SQLException {
+            return Installation.handle(
+                    row.connection(),
+                    row.payload().orElseThrow().array(),
+                    row.orderingKey().orElse(""));
+        }
+    }
+
+    private record Subscriber(String subscription) implements EventHandler {
+        @Override
+        public Result handle(EventContext row) throws SQLException {
+            return Installation.handle(
+                    row.connection(),
+                    row.payload().orElseThrow().array(),
+                    row.orderingKey().orElse(""));
+        }
+    }
+}
