@@ -65,6 +65,10 @@ public record ClaimedRow(
                 lagMillis);
     }
 
+    public ClaimedRow withPayload(Bytes other, String otherType) {
+        return new ClaimedRow(name, orderingKey, other, otherType, headersJson, origin, progress, lagMillis);
+    }
+
     public boolean isDead() {
         return progress.status().equals("DEAD");
     }

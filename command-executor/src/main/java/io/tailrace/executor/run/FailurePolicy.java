@@ -212,7 +212,7 @@ record FailurePolicy(
     RowDecision payloadGone() {
         ErrorDetails errorDetails = ErrorDetails.of(
                 "PayloadGone",
-                "the payload is no longer in the raw topic, and the outbox has no row that is whole and valid");
+                "the payload is no longer in the raw topic, and the outbox has no row that is whole and valid; or its correction was scrubbed");
         return new RowDecision.MarkDead(0, Reason.ROW_GONE, errorDetails);
     }
 

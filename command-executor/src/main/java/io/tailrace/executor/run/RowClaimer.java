@@ -129,16 +129,12 @@ final class RowClaimer {
             return new Claimed(claim, withoutRun);
         }
         try {
-            Optional<Claim> loaded = context.payloads()
-                    .load(
-                            connection,
-                            claim,
-                            task.record().headers(),
-                            context.channel().secrets().current().erased());
+            Optional<Claim> loaded =
+                    context.payloads().load(connection, claim, task.record().headers(), channel);
             if (loaded.isEmpty()) {
                 return new Claimed(claim, channel.policy(claim, task).payloadGone());
             }
-            claim = RereadEvents.correct(connection, loaded.get(), channel);
+            claim = loaded.get();
         } catch (KafkaException unreachable) {
             LOG.debug("Cannot read an event's payload from Kafka: {}", task.record(), unreachable);
             return new Claimed(claim, channel.policy(claim, task).payloadUnreachable());

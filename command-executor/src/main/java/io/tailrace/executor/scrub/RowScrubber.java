@@ -8,6 +8,7 @@ import io.tailrace.executor.claim.Claim;
 import io.tailrace.executor.claim.ClaimRequest;
 import io.tailrace.executor.connection.HandlerErrorKind;
 import io.tailrace.executor.metrics.ExecutorMetrics;
+import io.tailrace.postgres.CorrectionTable;
 import io.tailrace.schema.SecretTable;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -43,6 +44,7 @@ public final class RowScrubber {
     private final ScrubTable events;
     private final ScrubTable commands;
     private final WaitingTable waiting;
+    private final CorrectionTable corrections;
     private final ExecutorMetrics metrics;
 
     /** Whether the current database problem has been logged. */
@@ -54,6 +56,7 @@ public final class RowScrubber {
         this.events = ScrubTable.ofEvents(config.source().tables());
         this.commands = ScrubTable.ofCommands(config.source().tables());
         this.waiting = new WaitingTable(config.source().tables());
+        this.corrections = new CorrectionTable(config.source().tables());
         this.config = config;
         this.metrics = metrics;
     }
@@ -108,6 +111,18 @@ public final class RowScrubber {
             List<ScrubRequest> due = waiting.takeDue(connection, readSecrets(connection), limit);
             connection.commit();
             return due;
+        }
+    }
+
+    /** Erases the corrected payloads of finished events that have secrets, and commits. */
+    void scrubCorrections(DataSource pool) throws SQLException {
+        try (Connection connection = pool.getConnection()) {
+            if (corrections.isUsed(connection)) {
+                ScrubTable.setShortLockTimeout(connection);
+                Secrets erased = readSecrets(connection);
+                corrections.scrub(connection, name -> erased.ofEvent(name).arePartOfThePayload());
+            }
+            connection.commit();
         }
     }
 

@@ -50,7 +50,7 @@ public final class SecretScrubber implements AutoCloseable {
     /** The wait after a failure, and between two retries of deferred rows. */
     private static final Duration BACKOFF = Duration.ofSeconds(1);
 
-    /** The wait between two looks for stored paths, while there is nothing to erase. */
+    /** The wait between two looks for stored paths while there is nothing to erase, and for corrected payloads. */
     private static final Duration IDLE_INTERVAL = Duration.ofSeconds(10);
 
     private static final Duration POLL_TIMEOUT = Duration.ofMillis(200);
@@ -177,6 +177,7 @@ public final class SecretScrubber implements AutoCloseable {
             Map<TopicPartition, OffsetAndMetadata> committed = Map.of();
             long lastRetryMillis = clock.millis();
             long nextDueMillis = clock.millis();
+            long nextCorrectionsMillis = clock.millis();
             while (!loop.isStopped()) {
                 consumer.resume(consumer.paused());
                 if (deferred.size() >= MAX_DEFERRED) {
@@ -201,6 +202,10 @@ public final class SecretScrubber implements AutoCloseable {
                 if (clock.millis() >= nextDueMillis && !scrubDue()) {
                     nextDueMillis = clock.millis() + BACKOFF.toMillis();
                 }
+                if (clock.millis() >= nextCorrectionsMillis) {
+                    scrubCorrections();
+                    nextCorrectionsMillis = clock.millis() + IDLE_INTERVAL.toMillis();
+                }
                 if (isCaughtUp(consumer)) {
                     lagSinceMillis = deferred.stream()
                             .mapToLong(request -> request.requireNote().timestampMillis())
@@ -222,6 +227,14 @@ public final class SecretScrubber implements AutoCloseable {
         } catch (SQLException outage) {
             logOutage(outage);
             return false;
+        }
+    }
+
+    private void scrubCorrections() {
+        try {
+            rows.scrubCorrections(pool);
+        } catch (SQLException outage) {
+            logOutage(outage);
         }
     }
 

@@ -1,6 +1,7 @@
 package io.tailrace.executor.subscription;
 
 import io.tailrace.broker.client.AdminCalls;
+import io.tailrace.broker.subscription.Enrollment;
 import io.tailrace.broker.topic.OperationsTopic;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.OperationsKey;
@@ -12,8 +13,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import org.apache.kafka.clients.admin.Admin;
-import org.apache.kafka.clients.admin.MemberDescription;
-import org.apache.kafka.common.errors.GroupIdNotFoundException;
 
 /**
  * Finds out which patterns the running executors of a subscription declare. A member's {@code client.id} ends with a
@@ -22,9 +21,6 @@ import org.apache.kafka.common.errors.GroupIdNotFoundException;
 public final class GroupMembers {
 
     private static final String DIGEST_PREFIX = "-patterns-";
-
-    /** Precedes the digest in a member that reads the stream. */
-    private static final String READS_STREAM = "-stream" + DIGEST_PREFIX;
 
     /**
      * What the members have in common with this executor, which need not be one of them.
@@ -55,31 +51,20 @@ public final class GroupMembers {
     /** Stores this executor's patterns, and returns the end of its client id. */
     public String announce() {
         operations.write(prefix, Map.of(digest, String.join("\n", own)));
-        return READS_STREAM + digest;
+        return Enrollment.READS_STREAM + digest;
     }
 
     public Running read(Admin admin) {
         List<String> all = new ArrayList<>(own);
         boolean hasWider = false;
         boolean hasOlder = false;
-        for (String clientId : clientIds(admin)) {
+        for (String clientId : AdminCalls.clientIds(admin, group)) {
             List<String> theirs = patternsOf(clientId);
             all.addAll(theirs);
             hasWider |= RoutePattern.covers(theirs, own) && !RoutePattern.covers(own, theirs);
-            hasOlder |= !clientId.contains(READS_STREAM);
+            hasOlder |= !Enrollment.isReader(clientId);
         }
         return new Running(all, hasWider, hasOlder);
-    }
-
-    private List<String> clientIds(Admin admin) {
-        try {
-            return AdminCalls.await(admin.describeConsumerGroups(List.of(group)).all()).values().stream()
-                    .flatMap(described -> described.members().stream())
-                    .map(MemberDescription::clientId)
-                    .toList();
-        } catch (GroupIdNotFoundException e) {
-            return List.of();
-        }
     }
 
     /** None if they are unknown. */

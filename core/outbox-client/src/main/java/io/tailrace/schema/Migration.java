@@ -121,6 +121,7 @@ record Migration(Kind kind, int version, String description, Scope part, List<St
             versioned(23, "tenant_index", Scope.ALL),
             SECRET_PATHS,
             versioned(24, "scrubbed_rows", Scope.ALL, "waiting_scrub", "unmarked_scrubs"),
+            versioned(24, "corrected_payloads", Scope.ALL, "corrected_payload"),
             repeatable("inbox", Scope.INBOX),
             repeatable("delivery_claims", Scope.INBOX),
             repeatable("messages", Scope.ALL),

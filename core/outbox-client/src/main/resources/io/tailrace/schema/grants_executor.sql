@@ -7,5 +7,6 @@ GRANT SELECT, INSERT, UPDATE, DELETE ON ${schema}.inbound_start TO ${role};
 GRANT SELECT, INSERT, UPDATE, DELETE ON ${schema}.inbound_record TO ${role};
 GRANT SELECT, INSERT, DELETE ON ${schema}.subscription_start TO ${role};
 GRANT SELECT, INSERT, UPDATE, DELETE ON ${schema}.run_log TO ${role};
+GRANT SELECT, INSERT, UPDATE, DELETE ON ${schema}.corrected_payload TO ${role};
 GRANT SELECT, INSERT, UPDATE, DELETE ON ${schema}.waiting_scrub TO ${role};
 GRANT EXECUTE ON FUNCTION ${functions} TO ${role};

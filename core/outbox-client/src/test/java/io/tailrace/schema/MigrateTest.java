@@ -75,6 +75,7 @@ class MigrateTest {
                         "applied V023 tenant_index",
                         "applied V024 secret_paths",
                         "applied V024 scrubbed_rows",
+                        "applied V024 corrected_payloads",
                         "applied R inbox",
                         "applied R delivery_claims",
                         "applied R messages",

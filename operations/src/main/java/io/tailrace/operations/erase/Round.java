@@ -1,5 +1,6 @@
 package io.tailrace.operations.erase;
 
+import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.operations.OperatorDatabase;
 import io.tailrace.operations.deadletter.DeadLetter;
@@ -7,6 +8,7 @@ import io.tailrace.operations.deadletter.DeadLetterFilter;
 import io.tailrace.operations.erase.ErasureReport.Counts;
 import io.tailrace.operations.replay.DeadLetterAdmin;
 import io.tailrace.operations.replay.Replay;
+import io.tailrace.postgres.CorrectionTable;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -27,7 +29,7 @@ import java.util.stream.Collectors;
  *   <li>Commands and inbox rows that could still run.
  *   <li>Dead letters. Their discard frees stopped keys, and may need the rows.
  *   <li>Dead and finished rows.
- *   <li>The outbox, whose events lead to the inbox rows.
+ *   <li>Corrected payloads, and the outbox, whose events lead to the inbox rows.
  * </ol>
  */
 final class Round {
@@ -103,8 +105,17 @@ final class Round {
     }
 
     private void finish() {
+        survey.sources.forEach(Round::deleteCorrections);
         survey.sources.forEach(this::deleteEvents);
         channels().forEach(channel -> counts.addAll(channel.erased()));
+    }
+
+    private static void deleteCorrections(Survey.Source source) {
+        SourceConfig database = source.config().source();
+        new OperatorDatabase(database).call("erasing corrected payloads", connection -> {
+            new CorrectionTable(database.tables()).deleteErased(connection);
+            return true;
+        });
     }
 
     private List<ChannelErasure> channels() {

@@ -3,6 +3,7 @@ package io.tailrace.operations.rename;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.record.PauseKind;
 import io.tailrace.operations.NamedSql;
+import io.tailrace.postgres.CorrectionTable;
 import io.tailrace.postgres.IndexPlans;
 import io.tailrace.postgres.Sql;
 import io.tailrace.postgres.SubscriptionStartTable;
@@ -105,7 +106,7 @@ final class SubscriptionRows {
     }
 
     /**
-     * Gives the inbox rows, the starts and an operator's pauses to another name. This name keeps its inbox rows, all
+     * Gives the inbox rows, the corrections, the starts and an operator's pauses to another name. This name keeps its inbox rows, all
      * finished, so that an executor which still has it repeats nothing. Rows that the other name has stay as they are.
      *
      * @param progress takes the number of inbox rows so far
@@ -119,6 +120,7 @@ final class SubscriptionRows {
             rows += batch.get().rows();
             progress.accept(rows);
         }
+        new CorrectionTable(tables).rename(connection, name, successor);
         starts.copy(name, successor);
         starts.delete(name);
         Sql.run(

@@ -133,6 +133,10 @@ final class DeadLetterActionRecords {
         return auditRecord(letter, OperationsKey.REQUEUED, "requeue asked for");
     }
 
+    ProducerRecord<byte[], byte[]> correctionAudit(DeadLetter letter) {
+        return auditRecord(letter, OperationsKey.REQUEUED, "replay with a corrected payload asked for");
+    }
+
     /** Builds an audit record. Its key is unique, so compaction keeps it. */
     private ProducerRecord<byte[], byte[]> auditRecord(DeadLetter letter, OperationsKey kind, String description) {
         String key = "%s/%s/%s".formatted(letter.channel(), letter.key(), request.id());

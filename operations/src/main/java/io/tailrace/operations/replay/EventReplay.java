@@ -68,10 +68,14 @@ final class EventReplay implements AutoCloseable {
 
     private LetterResult evaluate(DeadLetter letter) {
         LetterResult row = letter.isInvalidRow() ? LetterResult.malformed(letter) : restorer.evaluate(letter);
-        // The count is unknown for a subscription, because its inbox is not read.
-        boolean isUnknown = letter.isFromSubscription() && letter.orderingKey().isPresent();
-        return row.checkOrdering(
-                isUnknown ? new NewerCount(0, false) : newer.getOrDefault(letter.key(), NewerCount.NONE), request);
+        return checkOrdering(row, newer.getOrDefault(letter.key(), NewerCount.NONE), request);
+    }
+
+    /** The count is unknown for a subscription, because its inbox is not read. */
+    static LetterResult checkOrdering(LetterResult row, NewerCount counted, OperatorRequest request) {
+        boolean isUnknown =
+                row.letter().isFromSubscription() && row.letter().orderingKey().isPresent();
+        return row.checkOrdering(isUnknown ? new NewerCount(0, false) : counted, request);
     }
 
     /** Reads the payloads of one batch. */

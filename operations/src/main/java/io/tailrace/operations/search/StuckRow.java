@@ -194,6 +194,12 @@ public record StuckRow(Story.Line line, String remedy, List<String> command) {
                                 + " if the topic is encoded, restart the routers, then replay the event. If the"
                                 + " payload is wrong, insert a corrected row, then discard the dead letter.",
                         replay);
+            case PAYLOAD_UNREADABLE ->
+                new StuckRow(
+                        line,
+                        "The payload does not fit the handler. Fix the handler, then replay the row. If the payload"
+                                + " is wrong, add --payload-file with a corrected one.",
+                        replay);
             case HANDLER_MISSING ->
                 new StuckRow(
                         line,

@@ -20,6 +20,7 @@ import io.tailrace.operations.deadletter.DeadLetterFilter;
 import io.tailrace.operations.deadletter.DeadLetterReader;
 import io.tailrace.operations.replay.DeadLetterAdmin;
 import io.tailrace.operations.replay.Replay;
+import io.tailrace.postgres.CorrectionTable;
 import io.tailrace.postgres.Sql;
 import io.tailrace.postgres.SubscriptionStartTable;
 import java.util.List;
@@ -84,7 +85,7 @@ public final class SubscriptionCleaner {
     }
 
     /**
-     * Ends its enrollment, cancels its open inbox rows, deletes its pauses, limits and dead letters, and asks the routers to
+     * Ends its enrollment, cancels its open inbox rows, deletes its pauses, limits, corrections and dead letters, and asks the routers to
      * delete its waiting rows.
      *
      * @throws StartRefused when an executor still runs it
@@ -191,6 +192,7 @@ public final class SubscriptionCleaner {
                 cancelled = Sql.run(
                         connection, NamedSql.of(tables).with("is_open", OPEN).fill(CANCEL), name);
             } while (cancelled > 0);
+            new CorrectionTable(tables).delete(connection, name);
             SubscriptionStartTable starts = new SubscriptionStartTable(connection, tables);
             if (starts.isUsable()) {
                 starts.delete(name);

@@ -10,6 +10,7 @@ import io.tailrace.operations.OperationFailedException;
 import io.tailrace.operations.OperatorDatabase;
 import io.tailrace.operations.TimeWindow;
 import io.tailrace.operations.subscription.RawEventScan.Event;
+import io.tailrace.postgres.CorrectionTable;
 import java.sql.SQLException;
 import java.util.EnumMap;
 import java.util.HashSet;
@@ -50,7 +51,7 @@ public final class SubscriptionRerun {
         NOT_COMPLETED,
         /** Never handled by the subscription, or its inbox row has expired. */
         NOT_IN_INBOX,
-        /** The raw topic lacks the event or its payload. */
+        /** The raw topic lacks the event or its payload, or its corrected payload was scrubbed. */
         NOT_RETAINED
     }
 
@@ -93,26 +94,32 @@ public final class SubscriptionRerun {
                         hasRecoveryWithheldEvents()
                                 ? rows.countScrubbed(subscription, firsts, window, Optional.empty())
                                 : 0);
+                Set<UUID> scrubbed =
+                        new CorrectionTable(config.source().tables()).scrubbedOf(connection, subscription.name());
                 long notRetained = rows.countExpired(firsts, window)
                         + scan.read(window, found -> {
                             if (unseen.get() > 0) {
                                 unseen.addAndGet(
                                         -rows.countScrubbed(subscription, firsts, window, Optional.of(rowsOf(found))));
                             }
-                            List<Event> events = withoutNewViolations(found, rows);
+                            List<Event> events = withoutNewViolations(without(found, scrubbed), rows);
                             Map<UUID, RerunRows.State> states =
                                     dryRun ? rows.read(rowsOf(events)) : rows.reopen(rowsOf(events));
-                            found.forEach(
-                                    event -> counts.merge(stateOf(event, states).outcome(), 1L, Long::sum));
+                            found.forEach(event -> counts.merge(
+                                    scrubbed.contains(event.row().id())
+                                            ? Outcome.NOT_RETAINED
+                                            : stateOf(event, states).outcome(),
+                                    1L,
+                                    Long::sum));
                         });
                 if (!dryRun && (counts.containsKey(Outcome.RERUN) || counts.containsKey(Outcome.UNDER_WAY))) {
                     scan.readOn(window, found -> {
-                        List<Event> events = withoutNewViolations(found, rows);
+                        List<Event> events = withoutNewViolations(without(found, scrubbed), rows);
                         counts.merge(Outcome.RERUN, (long) rows.reopenOvertakers(rowsOf(events)), Long::sum);
                     });
                     send(scan, window, rows);
                 }
-                counts.put(Outcome.NOT_RETAINED, notRetained + Math.max(0, unseen.get()));
+                counts.merge(Outcome.NOT_RETAINED, notRetained + Math.max(0, unseen.get()), Long::sum);
             }
             counts.values().removeIf(count -> count == 0);
             return counts;
@@ -160,6 +167,10 @@ public final class SubscriptionRerun {
                 writer.flush();
             });
         }
+    }
+
+    private static List<Event> without(List<Event> events, Set<UUID> ids) {
+        return events.stream().filter(event -> !ids.contains(event.row().id())).toList();
     }
 
     private static List<InboxRow> rowsOf(List<Event> events) {

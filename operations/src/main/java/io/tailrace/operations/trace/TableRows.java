@@ -21,6 +21,7 @@ import io.tailrace.operations.work.CancelRequests;
 import io.tailrace.operations.work.LimitView;
 import io.tailrace.operations.work.Runs;
 import io.tailrace.operations.work.StateSql;
+import io.tailrace.postgres.CorrectionTable;
 import io.tailrace.postgres.IndexPlans;
 import io.tailrace.postgres.Sql;
 import io.tailrace.postgres.format.HeadersColumn;
@@ -40,6 +41,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -149,6 +151,12 @@ final class TableRows {
             StateSql states = StateSql.read(connection, tables);
             for (String channel : KafkaProgress.executorChannels(config)) {
                 readStates(connection, channel, ids, states, all);
+            }
+            for (CorrectionTable.Entry entry : new CorrectionTable(tables).entries(connection, uuids)) {
+                Objects.requireNonNull(all.get(entry.id().toString())).rows.stream()
+                        .filter(row -> row.source.equals(config.ceSource()) && row.kind.equals(Topics.EVENTS))
+                        .flatMap(row -> Stream.ofNullable(row.channels.get(entry.subscription())))
+                        .forEach(facts -> facts.step("Payload corrected", Optional.of(entry.correctedAt())));
             }
             return stored;
         });

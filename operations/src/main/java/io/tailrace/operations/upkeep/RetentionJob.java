@@ -253,13 +253,14 @@ final class RetentionJob {
         }
         step("purge inbox", () -> purge(connection, inbox, retention.inbox(), horizon, needed));
         step("purge events", () -> purge(connection, events, retention.done(), searched, needed));
-        step("purge inbound records", () -> {
-            RowPurger records = RowPurger.ofInboundRecords(tables);
-            if (Sql.isTrue(
-                    connection, "SELECT pg_relation_size(to_regclass(?)) > 0", tables.qualified(records.table()))) {
-                purge(connection, records, retention.inbox(), horizon, Set.of());
-            }
-        });
+        for (RowPurger notes : List.of(RowPurger.ofInboundRecords(tables), RowPurger.ofCorrections(tables))) {
+            step("purge " + notes.table(), () -> {
+                if (Sql.isTrue(
+                        connection, "SELECT pg_relation_size(to_regclass(?)) > 0", tables.qualified(notes.table()))) {
+                    purge(connection, notes, retention.inbox(), horizon, Set.of());
+                }
+            });
+        }
         hasReachedAllTables = !scanner.isTurnOver();
     }
 

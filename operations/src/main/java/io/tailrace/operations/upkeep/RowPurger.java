@@ -169,6 +169,14 @@ public final class RowPurger {
         return new RowPurger(names, TableNames.DELIVERY, "event_id", condition, 2, Optional.empty());
     }
 
+    /** Purges the corrected payloads whose inbox rows are gone. */
+    public static RowPurger ofCorrections(TableNames names) {
+        String condition = OLDER_THAN.formatted("t.corrected_at")
+                + " AND NOT EXISTS (SELECT FROM %s i WHERE i.subscription = t.subscription AND i.event_id = t.event_id OFFSET 0)"
+                        .formatted(names.qualified(TableNames.DELIVERY));
+        return new RowPurger(names, TableNames.CORRECTED_PAYLOAD, "event_id", condition, 1, Optional.empty());
+    }
+
     /**
      * Purges what the receiver has noted of old records. A row stays while the outbox or the inbox has its event, or if that
      * was erased, because a different record could otherwise get that event's id, and be skipped.

@@ -92,6 +92,10 @@ class RetentionJobTest {
                     INSERT INTO tailrace.inbound_record (id, event_id, digest, ordinal, received_at, topic, event_name, outcome)
                     VALUES ('%1$s', '%1$s', '%1$s', 0, now() - interval '31 days', 't', 'a.b', 'stored')""".formatted(id(event)));
         }
+        // Only the correction whose inbox row is purged may go.
+        stack.execute("""
+                INSERT INTO tailrace.corrected_payload
+                SELECT event_id, subscription, 'a.b', 'application/json', '{}', now() - interval '40 days' FROM tailrace.delivery""");
         // More rows than one batch.
         stack.execute("INSERT INTO tailrace.outbox (event_name, occurred_at)"
                 + " SELECT 'a.many', now() - interval '8 days' FROM generate_series(1, 2500)");
@@ -115,6 +119,7 @@ class RetentionJobTest {
                     .until(() -> counter("purged.rows", "table", "outbox") == 2501
                             && counter("purged.rows", "table", "internal_command") == 2
                             && counter("purged.rows", "table", "inbound_record") == 1
+                            && counter("purged.rows", "table", "corrected_payload") == 1
                             && counter("purged.rows", "table", "delivery") == 1);
             try (Connection connection = stack.connect()) {
                 await().atMost(TIMEOUT)

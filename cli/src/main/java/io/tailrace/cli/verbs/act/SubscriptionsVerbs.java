@@ -172,7 +172,7 @@ public final class SubscriptionsVerbs extends Verb.Group {
             warnIfBeforeHorizon(loadedConfig, window.since());
             if (counts.containsKey(Outcome.NOT_RETAINED)) {
                 err().println(
-                                "not retained: the raw topic lacks these events or their payloads; they are not handled again");
+                                "not retained: the raw topic lacks these events or their payloads, or their corrections were scrubbed; they are not handled again");
             }
             if (counts.containsKey(Outcome.ALREADY_RERUN)) {
                 err().println("already rerun: to handle these events once more, raise --round");

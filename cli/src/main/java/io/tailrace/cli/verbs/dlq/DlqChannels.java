@@ -4,12 +4,16 @@ import io.tailrace.broker.client.KafkaErrors;
 import io.tailrace.cli.output.ExitCodes;
 import io.tailrace.cli.output.ProgramName;
 import io.tailrace.contract.SafeText;
+import io.tailrace.contract.StartRefused;
 import io.tailrace.operations.OperationFailedException;
+import io.tailrace.operations.deadletter.DeadLetter;
+import io.tailrace.operations.deadletter.DeadLetterFilter;
 import io.tailrace.operations.replay.DeadLetterAdmin;
 import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import org.apache.kafka.common.KafkaException;
 
 /**
@@ -45,6 +49,30 @@ final class DlqChannels {
                         "Channel %s failed: %s%s".formatted(channel, e.getMessage(), KafkaErrors.advice(e)))));
             }
         }
+    }
+
+    /** Returns the one dead letter of all channels that matches, and refuses if there is none or there may be more. */
+    DeadLetter findOnly(DeadLetterAdmin deadLetters, DeadLetterFilter filter) {
+        List<DeadLetter> found = new ArrayList<>();
+        forEach(channel -> found.addAll(deadLetters.listWithoutPayloads(channel, filter)));
+        if (hasFailed) {
+            throw new StartRefused(
+                    "The id may also mean a row of the channel that failed. Leave that out with --channel");
+        }
+        if (found.isEmpty()) {
+            throw new StartRefused("no dead letter has this id, so nothing was corrected: see tailrace dlq list");
+        }
+        if (found.size() > 1) {
+            throw new StartRefused(
+                    "%d dead letters have this id, in %s. Choose one with --channel, or by the letter id that dlq show prints"
+                            .formatted(
+                                    found.size(),
+                                    found.stream()
+                                            .map(DeadLetter::channel)
+                                            .distinct()
+                                            .collect(Collectors.joining(", "))));
+        }
+        return found.get(0);
     }
 
     List<String> remaining() {

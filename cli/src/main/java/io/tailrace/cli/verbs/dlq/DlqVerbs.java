@@ -12,12 +12,15 @@ import io.tailrace.cli.verbs.Verb;
 import io.tailrace.contract.SafeText;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.record.Bytes;
 import io.tailrace.operations.KeyAmbiguity;
 import io.tailrace.operations.deadletter.DeadLetter;
 import io.tailrace.operations.deadletter.DeadLetterFilter;
+import io.tailrace.operations.replay.CorrectedReplay;
 import io.tailrace.operations.replay.DeadLetterAdmin;
 import io.tailrace.operations.replay.Replay;
 import io.tailrace.operations.replay.Replay.Completion;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -29,6 +32,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -57,6 +61,7 @@ public final class DlqVerbs extends Verb.Group {
             },
             footer = {
                 "  tailrace dlq replay 0190b7a0-0000-7000-8000-000000000001 --why 'address corrected'",
+                "  tailrace dlq replay 0190b7a0-0000-7000-8000-000000000001 --payload-file corrected.json",
                 "  tailrace dlq replay --since 02:00 --steps",
                 "  tailrace dlq replay --reason no-route --dry-run",
                 "  tailrace dlq replay --channel commands --name billing.charge-card",
@@ -89,9 +94,19 @@ public final class DlqVerbs extends Verb.Group {
                         + " and halt if a row fails again.")
         private boolean steps;
 
+        @Option(
+                names = "--payload-file",
+                paramLabel = "<file>",
+                description = "Replay one dead letter of a command or a subscription with this file as its payload."
+                        + " No other channel gets it.")
+        private @Nullable Path payloadFile;
+
         @Override
         public Integer call() throws InterruptedException {
             DeadLetterFilter requested = selection.selection(rowIds);
+            if (payloadFile != null) {
+                return replayCorrected(requested, payloadFile);
+            }
             if (rowIds.isEmpty() && selection.isUnfiltered() && !all && !dryRun) {
                 throw new UsageError(
                         "select dead letters with '<row id>', --id, --reason, --name, --key, --tenant, --error, --text, --since, --until or --limit, or use --all");
@@ -103,8 +118,7 @@ public final class DlqVerbs extends Verb.Group {
             DeadLetterAdmin deadLetters = new DeadLetterAdmin(loadedConfig);
             DlqChannels channels = new DlqChannels(selection.channels(loadedConfig), deadLetters, err());
             refuseMistypedFilter(deadLetters, channels, selected);
-            Replay.OperatorRequest request =
-                    new Replay.OperatorRequest(UUID.randomUUID().toString(), operator.by, dryRun, strict, operator.why);
+            Replay.OperatorRequest request = newRequest();
             // An --id without a dead letter is no error, so that a script can repeat its replay.
             Set<String> missing = new LinkedHashSet<>(rowIds);
             // The steps know no failed channel, so they get only those that could be read.
@@ -120,6 +134,28 @@ public final class DlqVerbs extends Verb.Group {
                             "no dead letters to replay",
                             channel -> deadLetters.replay(channel, selected, request));
             return Math.max(Math.max(exitCode, channels.exitCode()), reportMissing(missing));
+        }
+
+        private Replay.OperatorRequest newRequest() {
+            return new Replay.OperatorRequest(UUID.randomUUID().toString(), operator.by, dryRun, strict, operator.why);
+        }
+
+        private int replayCorrected(DeadLetterFilter requested, Path file) {
+            if (requested.rowIds().size() != 1 || all || steps) {
+                throw new UsageError(
+                        "--payload-file corrects one dead letter: give one id, and neither --all nor --steps");
+            }
+            Bytes payload = PayloadFile.read(file);
+            TailraceConfig loadedConfig = config.readAndDiscover(ServerProbe.KAFKA, ServerProbe.POSTGRES);
+            DeadLetterAdmin deadLetters = new DeadLetterAdmin(loadedConfig);
+            DeadLetter letter = new DlqChannels(selection.channels(loadedConfig), deadLetters, err())
+                    .findOnly(deadLetters, requested.withSources(config.sourceFilter(loadedConfig)));
+            CorrectedReplay replay = new CorrectedReplay(loadedConfig, letter, newRequest());
+            return applyToChannels(
+                    loadedConfig,
+                    new DlqChannels(List.of(letter.channel()), deadLetters, err()),
+                    "",
+                    channel -> replay.run(payload));
         }
     }
 

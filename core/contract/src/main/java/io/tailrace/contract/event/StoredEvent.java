@@ -23,16 +23,22 @@ public record StoredEvent(Headers headers, @Nullable Bytes payload) {
 
     /** Whether a router with these contracts would refuse the payload. A router checks no received event. */
     public boolean violates(Contracts contracts) {
+        return violations(contracts).isPresent();
+    }
+
+    /** Says in one line why it {@link #violates} its contract, without quoting a value. */
+    public Optional<String> violations(Contracts contracts) {
         Optional<RowName> name = RowName.event(name()).name().filter(contracts::covers);
         if (name.isEmpty() || Received.of(headers).isPresent()) {
-            return false;
+            return Optional.empty();
         }
         OptionalInt version = name.get().version(headers.intValue(HeaderName.CE_EVENTVERSION));
         return version.isEmpty()
-                || contracts
+                ? Optional.of("the stated version differs from the one in the name")
+                : contracts
                         .check(name.get(), version.getAsInt(), contentType(), payload)
                         .filter(Checked::isViolated)
-                        .isPresent();
+                        .map(Checked::describe);
     }
 
     public int payloadBytes() {

@@ -24,6 +24,7 @@ public record TableNames(String schema, String outbox, String internalCommand) {
     /** The ids of erased events. */
     public static final String ERASED_EVENT = "erased_event";
 
+    public static final String CORRECTED_PAYLOAD = "corrected_payload";
     public static final String RUN_LOG = "run_log";
     public static final String SECRET_PATH = "secret_path";
 

@@ -36,6 +36,7 @@ final class JsonRedactor {
     private int position;
     private int depth;
     private boolean hasNull;
+    private boolean hasExactNull;
 
     private JsonRedactor(byte[] in) {
         this.in = in;
@@ -72,9 +73,10 @@ final class JsonRedactor {
      *
      * @param ranges one bit for each byte of a secret value; two values are never adjacent
      * @param values the secret strings and numbers; incomplete if there are more than {@link SecretMask#MAX_VALUES}
-     * @param hasNull whether null stands where a secret could have been, under the exact names of its path
+     * @param hasNull whether null stands where a secret could have been
+     * @param hasExactNull the same, under the exact names of its path
      */
-    record Matches(BitSet ranges, Set<String> values, boolean hasNull) {}
+    record Matches(BitSet ranges, Set<String> values, boolean hasNull, boolean hasExactNull) {}
 
     static Matches find(byte[] json, List<SecretPath> paths) throws InvalidJsonException {
         requireUtf8(json);
@@ -84,7 +86,7 @@ final class JsonRedactor {
                 paths.stream().map(path -> new PathCursor(path, 0, true)).toList(), false);
         redactor.skipWhitespace();
         require(redactor.position == json.length);
-        return new Matches(redactor.secretRanges, redactor.values, redactor.hasNull);
+        return new Matches(redactor.secretRanges, redactor.values, redactor.hasNull, redactor.hasExactNull);
     }
 
     /** Returns a copy of the input with each range replaced. */
@@ -145,7 +147,8 @@ final class JsonRedactor {
             case 't' -> skipLiteral("true");
             case 'f' -> skipLiteral("false");
             case 'n' -> {
-                hasNull |= !cursors.isEmpty() && cursors.stream().anyMatch(PathCursor::isExact);
+                hasNull |= !cursors.isEmpty();
+                hasExactNull |= cursors.stream().anyMatch(PathCursor::isExact);
                 skipLiteral("null");
             }
             default -> {

@@ -223,6 +223,15 @@ public final class SecretPaths {
         return !payloadPaths.isEmpty()
                 && (payload == null
                         || find(payload, contentType)
+                                .filter(JsonRedactor.Matches::hasExactNull)
+                                .isPresent());
+    }
+
+    /** Whether a payload looks as Tailrace prints one with secrets: with a null in the place of one, or with the mask of an error. */
+    public boolean looksRedacted(Bytes payload, String contentType) {
+        return !payloadPaths.isEmpty()
+                && (payload.utf8().contains(SecretMask.REDACTED)
+                        || find(payload, contentType)
                                 .filter(JsonRedactor.Matches::hasNull)
                                 .isPresent());
     }

@@ -16,6 +16,7 @@ import java.util.concurrent.TimeUnit;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.ListOffsetsOptions;
+import org.apache.kafka.clients.admin.MemberDescription;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
@@ -128,6 +129,18 @@ public final class AdminCalls {
             return true;
         } catch (GroupAuthorizationException e) {
             return false;
+        }
+    }
+
+    /** Returns the {@code client.id} of each member of a consumer group; none if the group does not exist. */
+    public static List<String> clientIds(Admin admin, String group) {
+        try {
+            return await(admin.describeConsumerGroups(List.of(group)).all()).values().stream()
+                    .flatMap(described -> described.members().stream())
+                    .map(MemberDescription::clientId)
+                    .toList();
+        } catch (GroupIdNotFoundException e) {
+            return List.of();
         }
     }
 

@@ -72,6 +72,7 @@ final class ArchivedInstallation implements AutoCloseable {
             "tailrace.subscription_start",
             "tailrace.run_log",
             "tailrace.secret_path",
+            "tailrace.corrected_payload",
             "tailrace.waiting_scrub",
             "tailrace.unmarked_scrubs");
 
