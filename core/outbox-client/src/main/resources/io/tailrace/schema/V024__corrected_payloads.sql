@@ -7,6 +7,9 @@ CREATE TABLE ${schema}.corrected_payload (
     -- Null once it has been scrubbed.
     payload      bytea,
     corrected_at timestamptz NOT NULL DEFAULT now(),
+    -- For "tailrace erase", because a correction can outlast its event.
+    tenant_id    text,
+    ordering_key text,
     PRIMARY KEY (event_id, subscription)
 );
 

@@ -1,5 +1,7 @@
 package io.tailrace.postgres;
 
+import io.tailrace.contract.header.HeaderName;
+import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.record.Bytes;
 import java.sql.Connection;
@@ -22,10 +24,12 @@ public final class CorrectionTable {
     private static final String OF_EVENT = " WHERE event_id = ? AND subscription = ?";
 
     private static final String STORE = """
-            INSERT INTO %s (event_id, subscription, event_name, content_type, payload)
-            SELECT event_id, subscription, ?, ?, ? FROM %s WHERE event_id = ? AND subscription = ? AND status = 'DEAD' FOR UPDATE
-            ON CONFLICT (event_id, subscription) DO UPDATE SET event_name = excluded.event_name,
-                content_type = excluded.content_type, payload = excluded.payload, corrected_at = excluded.corrected_at""";
+            INSERT INTO %s (event_id, subscription, event_name, tenant_id, ordering_key, content_type, payload)
+            SELECT event_id, subscription, ?, ?, ordering_key, ?, ? FROM %s
+             WHERE event_id = ? AND subscription = ? AND status = 'DEAD' FOR UPDATE
+            ON CONFLICT (event_id, subscription) DO UPDATE SET event_name = excluded.event_name, tenant_id = excluded.tenant_id,
+                ordering_key = excluded.ordering_key, content_type = excluded.content_type, payload = excluded.payload,
+                corrected_at = excluded.corrected_at""";
 
     /** A subquery and no join, which could read the whole inbox. */
     private static final String SCRUB = """
@@ -33,23 +37,17 @@ public final class CorrectionTable {
                AND (SELECT d.status FROM %s d WHERE d.subscription = c.subscription AND d.event_id = c.event_id)
                    IN ('COMPLETED', 'CANCELLED')""";
 
-    /** As in {@code claim_delivery}, a mark does not concern an event that reuses the id more than a day later. */
-    private static final String DELETE_ERASED = """
-            DELETE FROM %s c WHERE c.corrected_at < (SELECT e.erased_at + interval '1 day' FROM %s e WHERE e.id = c.event_id)""";
-
     /** @param payload null once it has been scrubbed */
     public record Correction(String contentType, @Nullable Bytes payload) {}
 
     /** When the payload of an event was corrected for a subscription. */
     public record Entry(UUID id, String subscription, Instant correctedAt) {}
 
-    private final TableNames names;
     private final String table;
     private final String inbox;
     private volatile boolean isUsed;
 
     public CorrectionTable(TableNames names) {
-        this.names = names;
         this.table = names.qualified(TableNames.CORRECTED_PAYLOAD);
         this.inbox = names.qualified(TableNames.DELIVERY);
     }
@@ -63,13 +61,14 @@ public final class CorrectionTable {
     }
 
     /** Stores a correction, in place of an earlier one. Returns false, and stores nothing, unless the inbox row is dead. */
-    public boolean store(Connection connection, String subscription, UUID id, String name, Correction correction)
+    public boolean store(Connection connection, String subscription, UUID id, Headers event, Correction correction)
             throws SQLException {
         Bytes payload = correction.payload();
         return Sql.run(
                         connection,
                         STORE.formatted(table, inbox),
-                        name,
+                        event.text(HeaderName.CE_TYPE).orElse(""),
+                        Sql.text(event.textOrNull(HeaderName.CE_TENANTID)),
                         correction.contentType(),
                         payload == null ? null : payload.array(),
                         id,
@@ -132,9 +131,9 @@ public final class CorrectionTable {
         }
     }
 
-    /** Deletes the corrections of all events that are marked as erased. */
-    public void deleteErased(Connection connection) throws SQLException {
-        change(connection, DELETE_ERASED.formatted(table, names.qualified(TableNames.ERASED_EVENT)));
+    /** @param condition on {@code event_name}, {@code tenant_id} and {@code ordering_key} */
+    public void erase(Connection connection, String condition, Object... parameters) throws SQLException {
+        change(connection, "DELETE FROM " + table + " WHERE " + condition, parameters);
     }
 
     public void rename(Connection connection, String subscription, String successor) throws SQLException {

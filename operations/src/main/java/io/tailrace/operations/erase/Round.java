@@ -67,6 +67,7 @@ final class Round {
             Set<String> kept = keptLetters.getOrDefault(channel.channel(), Set.of());
             channel.eraseRest(connection, id -> kept.contains(id.toString()));
         });
+        survey.sources.forEach(this::deleteCorrections);
         finish();
 
         long busy = channels().stream().mapToLong(ChannelErasure::busy).sum();
@@ -105,15 +106,18 @@ final class Round {
     }
 
     private void finish() {
-        survey.sources.forEach(Round::deleteCorrections);
         survey.sources.forEach(this::deleteEvents);
         channels().forEach(channel -> counts.addAll(channel.erased()));
     }
 
-    private static void deleteCorrections(Survey.Source source) {
+    private void deleteCorrections(Survey.Source source) {
         SourceConfig database = source.config().source();
         new OperatorDatabase(database).call("erasing corrected payloads", connection -> {
-            new CorrectionTable(database.tables()).deleteErased(connection);
+            new CorrectionTable(database.tables())
+                    .erase(
+                            connection,
+                            request.target().condition("event_name"),
+                            request.target().parameters());
             return true;
         });
     }

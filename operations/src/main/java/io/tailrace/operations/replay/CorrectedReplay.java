@@ -164,7 +164,7 @@ public final class CorrectedReplay {
         boolean isStored = database.call("storing the correction", connection -> {
             connection.setAutoCommit(false);
             boolean isDead = new CorrectionTable(config.source().tables())
-                    .store(connection, letter.channel(), id, letter.name(), new Correction(contentType, payload));
+                    .store(connection, letter.channel(), id, letter.headers(), new Correction(contentType, payload));
             Commits.commit(connection);
             return isDead;
         });

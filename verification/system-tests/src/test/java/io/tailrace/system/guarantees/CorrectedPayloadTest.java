@@ -161,8 +161,13 @@ class CorrectedPayloadTest {
         assertThat(pipeline.run("subscriptions rerun roster --since 1h")).contains("not retained:");
         awaitHandled(ROSTER, RIGHT, "next", "next");
 
+        // Two corrections have outlasted their events.
+        stack.execute("""
+                INSERT INTO tailrace.corrected_payload (event_id, subscription, event_name, content_type, ordering_key)
+                SELECT gen_random_uuid(), 'roster', 'visits.paid', 'application/json', unnest('{pet-2,pet-9}'::text[])""");
         pipeline.run("erase --key pet-2 --why request");
-        assertThat(corrections()).isZero();
+        assertThat(app.queryString("SELECT string_agg(ordering_key, ' ') FROM tailrace.corrected_payload"))
+                .isEqualTo("pet-9");
     }
 
     @Test
