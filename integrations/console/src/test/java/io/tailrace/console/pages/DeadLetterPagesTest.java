@@ -286,7 +286,8 @@ class DeadLetterPagesTest {
         return Pattern.compile("type=\"hidden\" name=\"(\\w+)\" value=\"([^\"]*)\"")
                 .matcher(page)
                 .results()
-                .collect(Collectors.toMap(field -> field.group(1), field -> field.group(2).replace("&amp;", "&")));
+                .collect(Collectors.toMap(
+                        field -> field.group(1), field -> field.group(2).replace("&amp;", "&")));
     }
 
     private Response request(String address) {
