@@ -39,7 +39,7 @@ public final class GrowthBenchmark implements Callable<Integer> {
             names = "--lines",
             paramLabel = "REGEX",
             description = "Of an installation's lines, only those whose name begins with a match.")
-    private Pattern lines = Pattern.compile(".");
+    private Pattern lines = Pattern.compile(".*");
 
     @Option(names = "--patience", description = "Seconds after which a line of an installation is given up.")
     private int patience = 120;

@@ -69,7 +69,8 @@ record GrowthProcess(
                 .formatted(
                         item,
                         sizes.stream().map(size -> text((double) size)).collect(Collectors.joining(" and ")),
-                        item.unit, Duration.ofNanos(System.nanoTime() - startNanos).toSeconds()));
+                        item.unit,
+                        Duration.ofNanos(System.nanoTime() - startNanos).toSeconds()));
         Set<String> heading = Set.of();
         for (var step : large.entrySet()) {
             if (!heading.containsAll(step.getValue().keySet())) {

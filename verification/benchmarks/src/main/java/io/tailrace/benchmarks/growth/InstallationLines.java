@@ -158,8 +158,8 @@ final class InstallationLines {
             });
         }
         if (rhythm.first().isZero()) {
-        long inboxPages = trial.sql.number("SELECT pg_relation_size('tailrace.delivery') / 8192");
-        trial.put(line, "scans of the inbox", (double) operator.pagesRead("%delivery%") / Math.max(1, inboxPages));
+            long inboxPages = trial.sql.number("SELECT pg_relation_size('tailrace.delivery') / 8192");
+            trial.put(line, "scans of the inbox", (double) operator.pagesRead("%delivery%") / Math.max(1, inboxPages));
         }
     }
 

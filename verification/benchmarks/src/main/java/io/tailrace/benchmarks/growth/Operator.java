@@ -95,12 +95,11 @@ final class Operator implements AutoCloseable {
         if (!wants(line)) {
             return;
         }
-        boolean isNew = console == null;
-        ContenderJvm server = console = console == null ? start(List.of(), "console") : console;
+        ContenderJvm server = console == null ? start(List.of(), "console") : console;
+        console = server;
         URI login = URI.create("http" + server.await("http", trial.process.patience()));
-        if (isNew) {
-            get(login.resolve("console.js?" + login.getQuery()));
-        }
+        // Takes the cookie without opening a page.
+        get(login.resolve("console.js?" + login.getQuery()));
         long cpuMillis = server.cpuTime().toMillis();
         long clients = kafkaClients();
         int[] status = {0};
