@@ -114,9 +114,14 @@ final class CommandDeadLetters {
     }
 
     ActionReport replay(List<DeadLetter> letters, Replay.Conditions conditions) {
+        // A count scans the table, so all batches share one. A strict replay acts on its counts, and needs fresh ones.
+        Map<UUID, NewerCount> shared =
+                conditions.countsNewer() && !request.strict() ? rows.countNewer(letters.stream()) : Map.of();
         Function<List<DeadLetter>, List<LetterResult>> plan = batch -> {
             List<LetterResult> evaluated = overlooked.plan(evaluate(batch));
-            return conditions.countsNewer() ? countNewer(evaluated) : evaluated;
+            return conditions.countsNewer()
+                    ? withNewer(evaluated, request.strict() ? rows.countNewer(toRequeue(evaluated)) : shared)
+                    : evaluated;
         };
         if (request.dryRun()) {
             return ActionReport.complete(request, plan.apply(letters));
@@ -278,8 +283,7 @@ final class CommandDeadLetters {
     }
 
     /** Adds the number of newer completed rows of each key. A strict replay refuses rows that would run out of order. */
-    private List<LetterResult> countNewer(List<LetterResult> evaluated) {
-        Map<UUID, NewerCount> newer = rows.countNewer(toRequeue(evaluated));
+    private List<LetterResult> withNewer(List<LetterResult> evaluated, Map<UUID, NewerCount> newer) {
         return evaluated.stream()
                 .map(row -> mayBeRequeued(row)
                         ? row.checkOrdering(row.letter().uuid().map(newer::get).orElse(NewerCount.NONE), request)

@@ -60,11 +60,24 @@ final class DeadLetterActions {
         if (channel.equals(Topics.COMMANDS)) {
             return skipCommands(evaluated);
         }
+        // An evaluation reads the router's changelog, so all batches share one.
+        Map<String, LetterResult> plans = new HashMap<>();
+        Supplier<List<DeadLetter>> readAndPlan = () -> {
+            List<DeadLetter> current = topic.listWithoutPayloads(DeadLetterFilter.of(letters));
+            evaluate(current, DeadLetterActions::planSkip)
+                    .forEach(row -> plans.put(row.letter().key(), row));
+            return current;
+        };
         return new DeadLetterTransactions(config, channel, request)
                 .run(
-                        () -> topic.listWithoutPayloads(DeadLetterFilter.of(letters)),
+                        readAndPlan,
                         batch -> unblockAndPlan(
-                                evaluate(batch, DeadLetterActions::planSkip), Outcome.SKIPPED, records::skip));
+                                batch.stream()
+                                        .map(DeadLetter::key)
+                                        .map(plans::get)
+                                        .toList(),
+                                Outcome.SKIPPED,
+                                records::skip));
     }
 
     private static LetterResult planSkip(DeadLetter letter, StoppedKeys stoppedKeys) {

@@ -16,6 +16,7 @@ import io.tailrace.operations.replay.Replay.ActionReport;
 import io.tailrace.operations.replay.Replay.Completion;
 import io.tailrace.operations.replay.Replay.OperatorRequest;
 import io.tailrace.operations.replay.Replay.Outcome;
+import io.tailrace.testkit.ReadCounts;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import io.tailrace.testkit.TopicReader;
@@ -159,6 +160,31 @@ class CommandDeadLettersTest {
         assertThat(text("SELECT status FROM tailrace.internal_command WHERE id = '" + DEAD + "'"))
                 .isEqualTo("DEAD");
         assertThat(newer(replay(REQUEST))).containsEntry(DEAD, "2");
+    }
+
+    @Test
+    void replayScansTheTableOnceForAllBatches() throws Exception {
+        int dead = 2 * DeadLetterTransactions.BATCH_ROWS + 1;
+        int completed = 30_000;
+        // As in a large table, the ids of a batch are then looked up in the index.
+        stack.execute("ALTER DATABASE " + stack.database() + " SET enable_seqscan = off");
+        stack.execute("""
+                INSERT INTO tailrace.internal_command (command_name, ordering_key, status, place, completed_at)
+                SELECT 'job', 'k' || n, 'COMPLETED', 2, now() FROM generate_series(1, %s) n;
+                INSERT INTO tailrace.internal_command (command_name, ordering_key, status, place)
+                SELECT 'job', 'k' || n, 'DEAD', 1 FROM generate_series(1, %s) n;
+                ANALYZE tailrace.internal_command""".formatted(completed, dead));
+        try (Connection connection = stack.connect()) {
+            String ids = "SELECT id FROM tailrace.internal_command WHERE status = 'DEAD'";
+            dlq.addAll(Topics.COMMANDS, SqlRunner.list(connection, ids, row -> row.getString(1)), "rejected");
+        }
+
+        long read = ReadCounts.during(
+                stack,
+                "tailrace.internal_command",
+                () -> assertThat(newer(replay(REQUEST)).values()).hasSize(dead).containsOnly("1"));
+
+        assertThat(read).isLessThan(2L * completed);
     }
 
     private void setKey(String id, String key, String set) throws SQLException {

@@ -4,6 +4,8 @@ import static io.tailrace.operations.TableFixture.id;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
+import io.tailrace.broker.store.StoredRowPrefix;
+import io.tailrace.contract.config.ConfigReader;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
@@ -11,15 +13,22 @@ import io.tailrace.operations.DeadLetterFixture;
 import io.tailrace.operations.TableFixture;
 import io.tailrace.operations.deadletter.DeadLetterFilter;
 import io.tailrace.operations.replay.Replay.OperatorRequest;
+import io.tailrace.testkit.ClientCensus;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import io.tailrace.testkit.TopicReader;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.producer.ProducerRecord;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -70,6 +79,43 @@ class StoppedKeyActionsTest {
         assertThat(texts(letters.skip(Topics.COMMANDS, DeadLetterFilter.ofRows(Set.of(id(11))), REQUEST)))
                 .isEqualTo(Map.of(id(11), "skipped: unblocks 0 newer rows"));
         assertThat(tables.column(11, "halts")).isEqualTo("f");
+    }
+
+    @Test
+    void skipReadsTheChangelogOnceForAllBatches() throws Exception {
+        ClientCensus census = new ClientCensus();
+        Map<String, Object> tree = new HashMap<>(DeadLetterFixture.tree(
+                stack.namespace(),
+                stack.bootstrapServers(),
+                "127.0.0.1",
+                stack.postgres().port(),
+                stack.database(),
+                1));
+        tree.put("kafka", Map.of("bootstrap-servers", stack.bootstrapServers(), "properties", census.properties()));
+        TailraceConfig counted = subscribing(ConfigReader.readOrThrow(tree));
+        DeadLetterFixture dlq = new DeadLetterFixture(counted);
+        String changelog = StoredRowPrefix.changelog(counted.namespace());
+        try (Admin admin = stack.admin()) {
+            admin.createTopics(List.of(new NewTopic(changelog, 1, (short) 1)))
+                    .all()
+                    .get();
+        }
+        dlq.write(List.of(new ProducerRecord<>(changelog, new byte[0])));
+        int dead = 2 * DeadLetterTransactions.BATCH_ROWS + 1;
+        dlq.addAll(
+                BILLING,
+                IntStream.rangeClosed(1, dead).mapToObj(TableFixture::id).toList(),
+                "rejected");
+        deadDelivery(dead, true);
+
+        var report = new DeadLetterAdmin(counted)
+                .skip(BILLING, DeadLetterFilter.ALL.withText(Optional.of("rejected")), REQUEST);
+
+        assertThat(report.rows()).hasSize(dead);
+        assertThat(report.count(Replay.Outcome.SKIPPED)).isOne();
+        assertThat(census.recordsRead(changelog))
+                .as("once to see that there is work, and once when other operators are fenced")
+                .isEqualTo(2);
     }
 
     @Test
