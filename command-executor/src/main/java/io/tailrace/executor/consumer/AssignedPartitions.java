@@ -135,8 +135,8 @@ final class AssignedPartitions implements ConsumerRebalanceListener {
     }
 
     private void activate(TopicPartition partition, OffsetMetadata metadata) {
-        PartitionAssignment assignment = new PartitionAssignment(
-                partition, new OffsetTracker(metadata, QueueMemoryBudget.PROCESS_WIDE::bytesPerPartition));
+        PartitionAssignment assignment =
+                new PartitionAssignment(partition, new OffsetTracker(metadata, QueueMemoryBudget.PROCESS_WIDE));
         Optional.ofNullable(active.put(partition, assignment)).ifPresent(QueueMemoryBudget.PROCESS_WIDE::remove);
         pending.remove(partition);
         if (metadata.owned()) {

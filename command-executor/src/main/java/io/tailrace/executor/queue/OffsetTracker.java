@@ -6,7 +6,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
-import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 
 /**
@@ -53,16 +52,12 @@ public final class OffsetTracker {
     private FlowProgress flows;
     private int commitsUntilFlowPass;
 
-    /**
-     * Resumes from a committed offset and its metadata.
-     *
-     * @param maxBytes the partition's current share of the heap budget
-     */
-    public OffsetTracker(OffsetMetadata committed, LongSupplier maxBytes) {
+    /** Resumes from a committed offset and its metadata. */
+    public OffsetTracker(OffsetMetadata committed, QueueMemoryBudget budget) {
         this.inherited = new InheritedProgress(committed);
         this.next = committed.offset();
         this.end = inherited.end();
-        this.queued = new QueuedRows(maxBytes);
+        this.queued = new QueuedRows(budget);
         this.deferred = new DeferredRows(end > next);
         this.flows = committed.beyond();
     }
@@ -200,8 +195,8 @@ public final class OffsetTracker {
         return Math.min(Math.min(end, queued.firstOffset()), Math.min(deferred.firstOffset(), inherited.firstOffset()));
     }
 
-    synchronized long queuedBytes() {
-        return queued.bytes();
+    synchronized QueueMemoryBudget.Usage usage() {
+        return queued.usage();
     }
 
     public synchronized int unsettledCount() {

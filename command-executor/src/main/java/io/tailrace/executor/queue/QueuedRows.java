@@ -6,26 +6,24 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
-import java.util.function.LongSupplier;
 
 /**
  * The rows of one partition that are queued and not yet settled, and the room that each key has left. A slow key must not
- * fill the heap budget, so it may queue only {@link #MAX_ROWS_PER_KEY} rows and a share of the bytes. Guarded by its
- * {@link OffsetTracker}.
+ * fill the heap budget, so it may queue only {@link #MAX_ROWS_PER_KEY} rows, and the bytes that the
+ * {@link QueueMemoryBudget} allows. Guarded by its {@link OffsetTracker}.
  */
 final class QueuedRows {
 
     static final int MAX_ROWS_PER_KEY = 200;
 
-    /** A key may use the partition's byte budget divided by this. */
-    private static final int KEY_BUDGET_DIVISOR = 5;
-
     private final TreeMap<Long, Row> byOffset = new TreeMap<>();
     private final Map<Object, KeyUsage> usageByKey = new HashMap<>();
-    private final LongSupplier maxBytes;
+    private final QueueMemoryBudget budget;
     private long bytes;
+    private long borrowedBytes;
 
-    private record Row(Object key, Flow flow, long bytes) {}
+    /** @param isBorrowed whether the key had used up its guaranteed bytes when the row was queued */
+    private record Row(Object key, Flow flow, long bytes, boolean isBorrowed) {}
 
     private record KeyUsage(int rows, long bytes) {
 
@@ -39,43 +37,50 @@ final class QueuedRows {
     /** The offset of each key's first row, for the keys that have a row below {@code upTo}. */
     record Heads(Map<Object, Long> byKey, long upTo) {}
 
-    QueuedRows(LongSupplier maxBytes) {
-        this.maxBytes = maxBytes;
+    QueuedRows(QueueMemoryBudget budget) {
+        this.budget = budget;
     }
 
     /** Returns false, and adds nothing, if the key has no room. */
     boolean tryAdd(long offset, Object key, Flow flow, long size) {
         KeyUsage usage = usageByKey.getOrDefault(key, KeyUsage.EMPTY);
-        if (usage.rows() >= MAX_ROWS_PER_KEY || usage.bytes() >= maxBytes.getAsLong() / KEY_BUDGET_DIVISOR) {
+        if (usage.rows() >= MAX_ROWS_PER_KEY || usage.bytes() >= budget.maxBytesPerKey()) {
             return false;
         }
-        byOffset.put(offset, new Row(key, flow, size));
+        Row row = new Row(key, flow, size, usage.bytes() >= budget.guaranteedBytesPerKey());
+        byOffset.put(offset, row);
         usageByKey.put(key, usage.plus(1, size));
-        bytes += size;
+        count(row, size);
         return true;
     }
 
     void replace(QueuedRecord resized) {
-        Row row = new Row(resized.queueKey(), resized.flow(), resized.heapBytes());
-        long change = row.bytes()
-                - Objects.requireNonNull(byOffset.put(resized.offset(), row)).bytes();
+        Row before = Objects.requireNonNull(byOffset.get(resized.offset()));
+        Row row = new Row(resized.queueKey(), resized.flow(), resized.heapBytes(), before.isBorrowed());
+        byOffset.put(resized.offset(), row);
+        long change = row.bytes() - before.bytes();
         usageByKey.computeIfPresent(row.key(), (key, usage) -> usage.plus(0, change));
-        bytes += change;
+        count(row, change);
     }
 
     void remove(long offset) {
         Row row = byOffset.remove(offset);
         if (row != null) {
-            bytes -= row.bytes();
+            count(row, -row.bytes());
             usageByKey.computeIfPresent(
                     row.key(), (key, usage) -> usage.rows() == 1 ? null : usage.plus(-1, -row.bytes()));
         }
     }
 
+    private void count(Row row, long change) {
+        bytes += change;
+        borrowedBytes += row.isBorrowed() ? change : 0;
+    }
+
     /** Whether a key has at most this many rows, and at most the same fraction of its bytes. */
     boolean hasShrunkTo(Object key, int rows) {
         KeyUsage usage = usageByKey.getOrDefault(key, KeyUsage.EMPTY);
-        double maxKeyBytes = (double) maxBytes.getAsLong() / KEY_BUDGET_DIVISOR;
+        double maxKeyBytes = (double) budget.maxBytesPerKey();
         return usage.rows() <= rows && (double) usage.bytes() <= maxKeyBytes * rows / MAX_ROWS_PER_KEY;
     }
 
@@ -112,7 +117,7 @@ final class QueuedRows {
         return usageByKey.size();
     }
 
-    long bytes() {
-        return bytes;
+    QueueMemoryBudget.Usage usage() {
+        return new QueueMemoryBudget.Usage(bytes, borrowedBytes);
     }
 }

@@ -110,6 +110,6 @@ class BacklogHandoverTest {
     }
 
     private static OffsetTracker tracker(OffsetMetadata committed) {
-        return new OffsetTracker(committed, () -> Long.MAX_VALUE);
+        return new OffsetTracker(committed, new QueueMemoryBudget(Long.MAX_VALUE));
     }
 }

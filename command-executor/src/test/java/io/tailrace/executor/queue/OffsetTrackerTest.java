@@ -71,19 +71,18 @@ class OffsetTrackerTest {
     /** Large rows exhaust the heap long before the row limit is reached. */
     @Test
     void limitsBytesPerKey() {
-        long limit = 100;
-        OffsetTracker tracker = new OffsetTracker(OffsetMetadata.offsetOnly(0), () -> limit);
+        OffsetTracker tracker = new OffsetTracker(OffsetMetadata.offsetOnly(0), new QueueMemoryBudget(100));
         assertThat(tracker.offer(0, "large", FLOW, 1_000))
                 .as("a key's first row is always accepted")
                 .isTrue();
-        assertThat(tracker.queuedBytes()).isEqualTo(1_000);
+        assertThat(tracker.usage().bytes()).isEqualTo(1_000);
         tracker.settle(0);
         int queued = 0;
         for (int offset = 1; offset <= 20; offset++) {
             queued += tracker.offer(offset, "slow", FLOW, 5) ? 1 : 0;
         }
         assertThat(queued).isEqualTo(4);
-        assertThat(tracker.queuedBytes()).isEqualTo(20);
+        assertThat(tracker.usage().bytes()).isEqualTo(20);
         assertThat(tracker.offer(21, "other", FLOW, 5)).isTrue();
         tracker.settle(1);
         assertThat(tracker.nextSeek()).isEmpty();
@@ -99,7 +98,7 @@ class OffsetTrackerTest {
         other.offsetTracker().offer(0, 0, FLOW, 100);
         busy.offsetTracker().offer(0, 0, FLOW, 1099);
         assertThat(List.of(budget.update(other), budget.update(busy))).containsOnly(true);
-        assertThat(budget.bytesPerPartition()).isEqualTo(800);
+        assertThat(budget.guaranteedBytesPerKey()).isEqualTo(160);
 
         busy.offsetTracker().offer(1, 1, FLOW, 1);
         assertThat(budget.update(busy)).isFalse();
@@ -161,8 +160,8 @@ class OffsetTrackerTest {
         List<Consumer<OffsetTracker>> waysPastIt =
                 List.of(compacted -> {}, rejected -> rejected.skip(12), polledPast -> polledPast.advanceTo(14));
         assertThat(waysPastIt).allSatisfy(wayPastIt -> {
-            OffsetTracker tracker =
-                    new OffsetTracker(new OffsetMetadata(false, 10, 20, List.of(10L, 12L)), () -> Long.MAX_VALUE);
+            OffsetTracker tracker = new OffsetTracker(
+                    new OffsetMetadata(false, 10, 20, List.of(10L, 12L)), new QueueMemoryBudget(Long.MAX_VALUE));
             assertThat(tracker.offer(10, "a", FLOW, 1)).isTrue();
             assertThat(tracker.offer(11, "finished", FLOW, 1)).isFalse();
             wayPastIt.accept(tracker);
@@ -180,7 +179,7 @@ class OffsetTrackerTest {
     }
 
     private static OffsetTracker from(long offset) {
-        return new OffsetTracker(OffsetMetadata.offsetOnly(offset), () -> Long.MAX_VALUE);
+        return new OffsetTracker(OffsetMetadata.offsetOnly(offset), new QueueMemoryBudget(Long.MAX_VALUE));
     }
 
     /** Simulates a partition, its consumer and workers, with crashes and clean handovers. */
@@ -295,7 +294,7 @@ class OffsetTrackerTest {
             settled = new HashSet<>();
             reprocessed = 0;
             queued.clear();
-            tracker = new OffsetTracker(committed, () -> Long.MAX_VALUE);
+            tracker = new OffsetTracker(committed, new QueueMemoryBudget(Long.MAX_VALUE));
             next = committed.offset();
         }
     }

@@ -68,7 +68,7 @@ final class SimulatedWorkers implements AutoCloseable {
     static PartitionAssignment partition(int number) {
         return new PartitionAssignment(
                 new TopicPartition("due", number),
-                new OffsetTracker(OffsetMetadata.offsetOnly(0), () -> Long.MAX_VALUE));
+                new OffsetTracker(OffsetMetadata.offsetOnly(0), new QueueMemoryBudget(Long.MAX_VALUE)));
     }
 
     static DueRecord record(PartitionAssignment partition, long offset, Flow flow, boolean fromLane) {
