@@ -244,6 +244,43 @@ class EndpointWindowTest {
         assertThat(shop.refusals).isBetween(1, mostRefusals);
     }
 
+    /** The other name's successes must not excuse the refusals, whether it needs no worker or is only lucky. */
+    @ParameterizedTest
+    @CsvSource({"8, false, 5, 200", "1, false, 5, 1000", "1, false, 300, 1000", "1, true, 1000, 4000"})
+    void fullServerRefusesFewRequestsAlthoughItAcceptsAnotherName(int names, boolean needsWorker, int work, int gap) {
+        SimulatedEndpoint shop = server(4, TEN_MINUTES);
+        shop.refusesWhenFull = true;
+        Flow other = new Flow("other", null);
+        shop.needsNoWorker = name -> !needsWorker && name.equals(other.name());
+        Channel commands = shop.commands(shop.executor());
+        shop.finish(commands.add(20, other, about(work)));
+        Jobs backlog = commands.add(600, names, about(1_000));
+        while (backlog.left > 0) {
+            commands.add(1, other, about(work));
+            shop.pass(gap);
+        }
+
+        assertThat(shop.refusals).isBetween(1, 600);
+    }
+
+    /** A throttled name looks like the full server above, so the manual advises a rate limit for it. */
+    @ParameterizedTest
+    @CsvSource({"200, 2, 6", "1100, 0.9, 1.2"})
+    void throttledNameSlowsAnotherUnlessItKeepsToItsRate(int gap, double leastSlowdown, double mostSlowdown) {
+        SimulatedEndpoint large = server(200, 10_000);
+        large.isThrottled = "sms"::equals;
+        Channel commands = large.commands(large.executor());
+        Jobs mails = commands.add(1_000, new Flow("mail", null), about(1_000));
+        long time = 0;
+        for (; mails.left > 0; time += gap) {
+            commands.add(1, new Flow("sms", null), about(1_000));
+            large.pass(gap);
+        }
+        long withAll8Workers = 1_000 * 1_000 / 8;
+
+        assertThat((double) time / withAll8Workers).isBetween(leastSlowdown, mostSlowdown);
+    }
+
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void applicationThatIsDownLeavesTheWindowToAnotherAtItsAddress(boolean hasWorked) {

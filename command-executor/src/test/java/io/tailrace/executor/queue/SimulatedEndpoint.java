@@ -62,6 +62,12 @@ final class SimulatedEndpoint implements AutoCloseable {
     /** The names for which the proxy answers 502. */
     Predicate<String> isDown = name -> false;
 
+    /** The names of which the application accepts one request a second, and answers 429 to the others. */
+    Predicate<String> isThrottled = name -> false;
+
+    /** The names that the server answers without a worker, even when it is full. */
+    Predicate<String> needsNoWorker = name -> false;
+
     private final PriorityQueue<Event> events =
             new PriorityQueue<>(Comparator.comparingLong(Event::at).thenComparingLong(Event::order));
 
@@ -76,6 +82,7 @@ final class SimulatedEndpoint implements AutoCloseable {
     private final List<Jobs> all = new ArrayList<>();
     private final long timeout;
     private long now;
+    private long throttledUntil;
     private long sequence;
     private int running;
 
@@ -164,18 +171,26 @@ final class SimulatedEndpoint implements AutoCloseable {
                 after(TRANSACTION, () -> end(turn, jobs));
                 return;
             }
-            Endpoint.Request request = endpoint.begin(name, turn.head().flow().name());
-            if (isDown.test(turn.head().flow().name())) {
+            String job = turn.head().flow().name();
+            Endpoint.Request request = endpoint.begin(name, job);
+            if (isDown.test(job)) {
                 refuse(turn, jobs, request, Outcome.UNREACHABLE);
                 return;
             }
-            if (refusesWhenFull && workers.element() > now) {
+            boolean needsWorker = !needsNoWorker.test(job);
+            boolean isFull = refusesWhenFull && needsWorker && workers.element() > now;
+            if (isFull || (isThrottled.test(job) && now < throttledUntil)) {
                 refuse(turn, jobs, request, Outcome.BUSY);
                 return;
             }
-            long queued = Math.max(0, workers.remove() - now);
+            if (isThrottled.test(job)) {
+                throttledUntil = now + 1_000;
+            }
+            long queued = needsWorker ? Math.max(0, workers.remove() - now) : 0;
             long time = queued + jobs.work.getAsLong();
-            workers.add(now + time);
+            if (needsWorker) {
+                workers.add(now + time);
+            }
             longestQueue = Math.max(longestQueue, queued);
             longestRequest = Math.max(longestRequest, time);
             long limit = timeout + 60_000;
