@@ -10,6 +10,8 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.apache.kafka.common.KafkaException;
 import org.slf4j.Logger;
@@ -57,13 +59,29 @@ final class LostRowReconciler {
     }
 
     /**
-     * Runs one pass. Kafka is queried only if rows are overdue.
+     * Runs a pass of each channel, even if one fails, and then throws the first failure. One scan counts the rows of all.
+     * Kafka and the table are read again only for a channel that has overdue rows.
      *
+     * @param all they must have the same table, source and overdue time
      * @param search for the first scan. The further ones hurry, because they rely on what the parts have just reported
      */
-    void runPass(Connection connection, TableScanner search) throws SQLException {
-        StopSignal stop = search.stop();
-        OverdueCounts counts = rows.count(connection, overdue, InFlightRows.NONE, search);
+    static void runPasses(List<LostRowReconciler> all, Connection connection, TableScanner search) throws SQLException {
+        if (all.isEmpty()) {
+            return;
+        }
+        LostRowReconciler any = all.get(0);
+        List<String> channels = all.stream().map(each -> each.channel).toList();
+        Map<String, OverdueCounts> counts =
+                any.rows.count(connection, channels, any.overdue, InFlightRows.NONE, search);
+        IndependentSteps steps = new IndependentSteps(search.stop());
+        for (LostRowReconciler each : all) {
+            steps.run(() ->
+                    each.runPass(connection, counts.getOrDefault(each.channel, OverdueCounts.NONE), search.stop()));
+        }
+        steps.throwFirstFailure();
+    }
+
+    private void runPass(Connection connection, OverdueCounts counts, StopSignal stop) throws SQLException {
         if (counts.rows() == 0) {
             metrics.recordOverdue(channel, counts, false);
             logLagChange("");

@@ -2,6 +2,7 @@ package io.tailrace.operations.upkeep;
 
 import io.tailrace.contract.StopSignal;
 import io.tailrace.contract.name.TableNames;
+import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.ControlAction;
 import io.tailrace.operations.DueOrder;
 import io.tailrace.operations.WorkTable;
@@ -72,6 +73,7 @@ public final class OverdueCommands extends OverdueTable {
                         .withRule("due", DUE)
                         .withRule("waits", WAITS)
                         .withRule("stale_stop", STALE_STOP),
+                Topics.COMMANDS,
                 "true",
                 List.of());
         this.wake = sql.with("action", ControlAction.WAKE.text())

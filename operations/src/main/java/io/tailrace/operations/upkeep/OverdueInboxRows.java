@@ -37,8 +37,7 @@ public final class OverdueInboxRows extends OverdueTable {
     private static final String WAITS =
             "(coalesce(${row}.claimed_until >= clock_timestamp(), false) OR ${row}.hold IS NOT NULL)";
 
-    private static final String FILTER =
-            "r.subscription = ? AND r.source = ? AND r.place IS NOT NULL AND r.raw_offset IS NOT NULL";
+    private static final String FILTER = "r.source = ? AND r.place IS NOT NULL AND r.raw_offset IS NOT NULL";
 
     private static final String FIND = "SELECT r.ctid::text, " + InboxRow.COLUMNS;
 
@@ -48,7 +47,6 @@ public final class OverdueInboxRows extends OverdueTable {
     private record Candidate(String ctid, InboxRow mapRow) {}
 
     private final TailraceConfig config;
-    private final String subscription;
 
     public OverdueInboxRows(TailraceConfig config, String subscription) {
         super(
@@ -57,10 +55,10 @@ public final class OverdueInboxRows extends OverdueTable {
                         .withRule("due", DUE)
                         .withRule("waits", WAITS)
                         .withRule("stale_stop", "false"),
+                subscription,
                 FILTER,
-                List.of(subscription, config.ceSource()));
+                List.of(config.ceSource()));
         this.config = config;
-        this.subscription = subscription;
     }
 
     @Override
@@ -68,9 +66,9 @@ public final class OverdueInboxRows extends OverdueTable {
             throws SQLException {
         List<OverdueCounts> sent = new ArrayList<>();
         List<UUID> left = new ArrayList<>();
-        LastCopies copies = new LastCopies(config, subscription);
+        LastCopies copies = new LastCopies(config, channel);
         try (InboxEventLoader events = new InboxEventLoader(config);
-                RedeliveryWriter writer = new RedeliveryWriter(config, subscription)) {
+                RedeliveryWriter writer = new RedeliveryWriter(config, channel)) {
             TableScanner.scan(connection, table, stop, range -> {
                 Object[] parameters = parameters(connection, range, overdue, inFlight);
                 List<Candidate> found = Sql.list(
@@ -107,7 +105,7 @@ public final class OverdueInboxRows extends OverdueTable {
                             + " They stay as they are, since the router or a dead letter may have them. If 'tailrace verify' reports"
                             + " one as missing, and names no dead letter, give it up with"
                             + " 'tailrace commands cancel <id> --channel {} --source {}': source={} rows={} rowId={}",
-                    subscription,
+                    channel,
                     config.source().name(),
                     config.source().name(),
                     left.size(),

@@ -9,7 +9,9 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /** Base class for finding rows that should have run long ago, in the command table or the inbox. Immutable. */
@@ -29,20 +31,27 @@ public abstract class OverdueTable {
             OR ${stale_stop r})
             AND (r.ordering_key IS NULL OR r.ordering_key <> ALL (?)) AND r.${id} <> ALL (?)""";
 
+    /**
+     * The concatenation hides the column from the planner. It would otherwise filter or group through the inbox's primary
+     * key, and read all of a subscription for each page range.
+     */
+    private static final String CHANNEL = "(${channel r} || '')";
+
     /** Evaluated once per statement, so that all rows use the same cutoff. */
     private static final String CUTOFF = "(SELECT statement_timestamp() - ? * interval '1 millisecond')";
 
     private static final int CUTOFF_PARAMETERS = 3;
 
     private static final String COUNT = """
-            SELECT count(*) FILTER (WHERE r.status <> 'DEAD'), count(*) FILTER (WHERE r.status = 'DEAD'),
+            SELECT %s, count(*) FILTER (WHERE r.status <> 'DEAD'), count(*) FILTER (WHERE r.status = 'DEAD'),
                 extract(epoch FROM clock_timestamp() - min(${due r}) FILTER (WHERE r.status = 'PENDING'))
-            """;
+            """.formatted(CHANNEL);
 
     private static final String WHERE = " FROM ONLY %s r WHERE r.ctid > ?::tid AND r.ctid < ?::tid AND %s";
 
     final String table;
     final NamedSql sql;
+    final String channel;
     private final List<String> filterParameters;
     private final String where;
 
@@ -50,33 +59,39 @@ public abstract class OverdueTable {
      * @param sql the table's placeholders, with three more rules about a row: {@code due} is its due time, never before its
      *     creation; {@code waits} is whether it is paused or leased, and never null; and {@code stale_stop} is whether it has
      *     finished, although the router may still stop its key for it
-     * @param filter a condition on {@code r} that selects the channel's rows, with text parameters
+     * @param filter a condition on {@code r} that selects the source's rows, with text parameters
      */
-    OverdueTable(NamedSql sql, String filter, List<String> filterParameters) {
+    OverdueTable(NamedSql sql, String channel, String filter, List<String> filterParameters) {
         this.table = sql.fill("${table}");
         this.sql = sql;
+        this.channel = channel;
         this.filterParameters = List.copyOf(filterParameters);
-        this.where = filter + " AND " + sql.with("cutoff", CUTOFF).fill(IS_OVERDUE);
+        this.where = sql.with("cutoff", CUTOFF).fill(String.join(" AND ", CHANNEL + " = ANY (?)", filter, IS_OVERDUE));
     }
 
     /** Counts the rows that are overdue by at least the given time, except those that executors are working on. */
     public OverdueCounts count(Connection connection, Duration overdue, InFlightRows inFlight, StopSignal stop)
             throws SQLException {
-        return count(connection, overdue, inFlight, new TableScanner(stop));
+        return count(connection, List.of(channel), overdue, inFlight, new TableScanner(stop))
+                .getOrDefault(channel, OverdueCounts.NONE);
     }
 
-    OverdueCounts count(Connection connection, Duration overdue, InFlightRows inFlight, TableScanner scanner)
+    /** Counts the rows of any channels of this table in one scan. Omits the channels without overdue rows. */
+    Map<String, OverdueCounts> count(
+            Connection connection, List<String> channels, Duration overdue, InFlightRows inFlight, TableScanner scanner)
             throws SQLException {
-        List<OverdueCounts> counts = new ArrayList<>();
+        Map<String, OverdueCounts> counts = new HashMap<>();
         scanner.scan(connection, table, range -> {
-            counts.add(Sql.one(
+            Map<String, OverdueCounts> ofRange = Sql.map(
                     connection,
-                    sql.fill(COUNT) + fromClause(range),
-                    row -> new OverdueCounts(row.getLong(1), row.getLong(2), row.getDouble(3)),
-                    parameters(connection, range, overdue, inFlight)));
+                    sql.fill(COUNT) + fromClause(range) + " GROUP BY 1",
+                    String.class,
+                    row -> new OverdueCounts(row.getLong(2), row.getLong(3), row.getDouble(4)),
+                    parameters(connection, channels, range, overdue, inFlight));
+            ofRange.forEach((name, found) -> counts.merge(name, found, OverdueCounts::plus));
             return Optional.empty();
         });
-        return counts.stream().reduce(OverdueCounts.NONE, OverdueCounts::plus);
+        return counts;
     }
 
     /** Dispatches the rows that {@link #count} finds, and returns how many were sent. */
@@ -88,10 +103,21 @@ public abstract class OverdueTable {
         return WHERE.formatted(range.table(), where);
     }
 
-    /** The parameters of {@link #fromClause}. */
+    /** The parameters of {@link #fromClause}, for the rows of this channel. */
     Object[] parameters(Connection connection, TableScanner.PageRange range, Duration overdue, InFlightRows inFlight)
             throws SQLException {
+        return parameters(connection, List.of(channel), range, overdue, inFlight);
+    }
+
+    private Object[] parameters(
+            Connection connection,
+            List<String> channels,
+            TableScanner.PageRange range,
+            Duration overdue,
+            InFlightRows inFlight)
+            throws SQLException {
         List<Object> all = new ArrayList<>(List.of(range.after(), range.before()));
+        all.add(connection.createArrayOf("text", channels.toArray()));
         all.addAll(filterParameters);
         all.addAll(Collections.nCopies(CUTOFF_PARAMETERS, overdue.toMillis()));
         all.add(connection.createArrayOf("text", inFlight.keys().toArray()));

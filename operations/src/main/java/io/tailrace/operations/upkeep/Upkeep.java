@@ -21,10 +21,9 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.InstantSource;
-import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.EnumSet;
-import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -62,7 +61,7 @@ public final class Upkeep implements Part {
     private final UpkeepLock lock;
     private final CopyGuard copyGuard;
     private final UpkeepMetrics metrics;
-    private final List<LostRowReconciler> reconcilers = new ArrayList<>();
+    private final LostRowReconciler commands;
     private final TailraceConfig config;
     private final InstantSource clock;
     private final BackgroundLoop jobLoop;
@@ -72,7 +71,7 @@ public final class Upkeep implements Part {
     private final BackgroundLoop verifyLoop;
 
     // After the start, accessed only by the upkeep thread.
-    private final Map<String, LostRowReconciler> discovered = new HashMap<>();
+    private final Map<String, LostRowReconciler> subscriptions = new LinkedHashMap<>();
     private final RetentionSchedule retention;
     private final UnusedRoutes unusedRoutes;
     private final Map<Job, Deadline> due = new EnumMap<>(Job.class);
@@ -97,13 +96,11 @@ public final class Upkeep implements Part {
         this.lock = new UpkeepLock(config.source(), min(rhythm.every(), rhythm.everyRetention()));
         this.copyGuard = new CopyGuard(config);
         this.metrics = new UpkeepMetrics(registry, source, config.channels(), () -> active);
-        reconcilers.add(new LostRowReconciler(config, Topics.COMMANDS, rhythm.overdue(), metrics, clock));
-        for (String subscription : config.subscriptionNames()) {
-            reconcilers.add(new LostRowReconciler(config, subscription, rhythm.overdue(), metrics, clock));
-        }
+        this.commands = new LostRowReconciler(config, Topics.COMMANDS, rhythm.overdue(), metrics, clock);
         this.storage = new StorageWatch(config.source().tables(), metrics);
         this.config = config;
         this.clock = clock;
+        serveSubscriptions(config);
         this.jobLoop = BackgroundLoop.paced(
                         "tailrace-upkeep-" + source, RETRY_DELAY, this::runDueJobs, this::logUnexpected)
                 .whenEnded(this::releaseLock);
@@ -232,9 +229,9 @@ public final class Upkeep implements Part {
         WorkThrottle pace = new WorkThrottle(rhythm.every().dividedBy(SEARCH_SPREAD));
         TableScanner search = new TableScanner(stop, pace);
         IndependentSteps steps = new IndependentSteps(stop);
-        reconcilers.forEach(each -> steps.run(() -> each.runPass(session, search)));
+        steps.run(() -> LostRowReconciler.runPasses(List.of(commands), session, search));
         steps.run(this::discoverSubscriptions);
-        discovered.values().forEach(each -> steps.run(() -> each.runPass(session, search)));
+        steps.run(() -> LostRowReconciler.runPasses(List.copyOf(subscriptions.values()), session, search));
         steps.run(() -> storage.measureTables(session));
         steps.throwFirstFailure();
         metrics.recordDuration(Job.RECONCILE, Duration.ofNanos(System.nanoTime() - startNanos));
@@ -250,13 +247,16 @@ public final class Upkeep implements Part {
             LOG.debug("Cannot read the subscriptions of other processes; keeping those of the last pass", e);
             return;
         }
-        discovered.keySet().retainAll(all.subscriptionNames());
+        serveSubscriptions(all);
         metrics.retainOverdue(all.channels());
         storage.checkTopics(all);
+    }
+
+    private void serveSubscriptions(TailraceConfig all) {
+        subscriptions.keySet().retainAll(all.subscriptionNames());
         for (String name : all.subscriptionNames()) {
-            if (!config.subscriptionNames().contains(name) && !discovered.containsKey(name)) {
-                discovered.put(name, new LostRowReconciler(all, name, rhythm.overdue(), metrics, clock));
-            }
+            subscriptions.computeIfAbsent(
+                    name, any -> new LostRowReconciler(all, name, rhythm.overdue(), metrics, clock));
         }
     }
 

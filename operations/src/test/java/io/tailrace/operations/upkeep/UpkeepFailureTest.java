@@ -84,7 +84,8 @@ class UpkeepFailureTest {
             var metrics = new UpkeepMetrics(registry, "shop", List.of("billing"), () -> true);
             var job = new LostRowReconciler(config, "billing", Duration.ofMinutes(15), metrics, InstantSource.system());
 
-            assertThatThrownBy(() -> job.runPass(connection, new TableScanner(new StopSignal())))
+            assertThatThrownBy(() ->
+                            LostRowReconciler.runPasses(List.of(job), connection, new TableScanner(new StopSignal())))
                     .isInstanceOf(KafkaException.class);
 
             assertThat(registry.get("tailrace.upkeep.overdue.rows").gauge().value())
