@@ -72,11 +72,11 @@ final class TableSearch {
     /** Gives both tables the same columns. {@code written} is in epoch milliseconds. */
     private static final String ROWS = """
             SELECT id, name, ordering_key, tenant_id, written, lower(status), attempts, finished, state
-            FROM (SELECT ctid AS location, id, ordering_key, tenant_id, correlation_id, causation_id, traceparent, %s,
-                         CASE WHEN %s AND get_byte(uuid_send(id), 6) >> 4 = 7
+            FROM (SELECT ctid AS location, id, ordering_key, tenant_id, correlation_id, causation_id, traceparent, %1$s, %3$s AS stored_at,
+                         CASE WHEN %2$s AND get_byte(uuid_send(id), 6) >> 4 = 7
                               THEN ('x' || left(encode(uuid_send(id), 'hex'), 12))::bit(48)::bigint
-                              ELSE floor(extract(epoch FROM least(greatest(%s, 'epoch'), '9999-12-31Z')) * 1000)::bigint END AS written
-                  FROM %s c) r""";
+                              ELSE floor(extract(epoch FROM least(greatest(%3$s, 'epoch'), '9999-12-31Z')) * 1000)::bigint END AS written
+                  FROM %4$s c) r""";
 
     /** @param pages of the largest partition */
     private record Layout(long pages, int partitions, boolean isOrdered) {}
@@ -133,6 +133,12 @@ final class TableSearch {
                 .toList();
     }
 
+    /** Returns the newest matching rows of any age, in the caller's transaction. */
+    List<ListedRow> newest(Connection connection, Condition condition, int limit) throws SQLException {
+        chooseIndexPlans(connection);
+        return new Scan(connection, TimeWindow.UNBOUNDED, condition, limit, new ArrayList<>()).run();
+    }
+
     private List<ListedRow> scan(TimeWindow window, Condition condition, int limit) {
         List<ListedRow> found = new ArrayList<>();
         read(connection -> new Scan(connection, window, condition, limit, found).run());
@@ -150,12 +156,14 @@ final class TableSearch {
         gaps.attempt(
                 source,
                 () -> database.read("searching the " + kind, connection -> {
-                    // A generic plan knows no range of ids.
-                    Sql.run(
-                            connection,
-                            "SELECT set_config('plan_cache_mode', 'force_custom_plan', true), " + IndexPlans.SETTINGS);
+                    chooseIndexPlans(connection);
                     return work.apply(connection);
                 }));
+    }
+
+    private static void chooseIndexPlans(Connection connection) throws SQLException {
+        // A generic plan knows no range of ids.
+        Sql.run(connection, "SELECT set_config('plan_cache_mode', 'force_custom_plan', true), " + IndexPlans.SETTINGS);
     }
 
     private Layout layout(Connection connection) throws SQLException {
@@ -277,8 +285,18 @@ final class TableSearch {
                                     .formatted(100 - 100 * end / known.pages, kind, source));
                     return;
                 }
-                select("location > '(%s,0)' AND location < '(%s,0)'".formatted(Math.max(0, end - step), end));
+                select("location > '(%s,0)' AND location < '(%s,0)' AND %s"
+                        .formatted(Math.max(0, end - step), end, mayBeAmongNewest()));
             }
+        }
+
+        /** Spares most rows the computation of their time, which costs several times more than reading them. */
+        private String mayBeAmongNewest() {
+            Instant last = found.size() < limit ? Instant.MIN : found.get(limit - 1).writtenAt();
+            return ordered.contains(last)
+                    ? "(stored_at >= '%s' OR %s)"
+                            .formatted(last, between(TimeIds.before(last), TimeIds.before(ordered.until())))
+                    : "true";
         }
 
         /** Sorts the matches, because PostgreSQL reads a range forwards faster than backwards. */

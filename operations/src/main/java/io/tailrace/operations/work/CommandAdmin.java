@@ -9,20 +9,18 @@ import io.tailrace.contract.redact.SecretMask;
 import io.tailrace.contract.redact.SecretPaths;
 import io.tailrace.operations.OperatorDatabase;
 import io.tailrace.operations.RowState;
-import io.tailrace.operations.TypedText;
 import io.tailrace.operations.WorkTable;
 import io.tailrace.operations.work.CommandInfo.Delivery;
 import io.tailrace.operations.work.CommandInfo.Status;
 import io.tailrace.operations.work.CommandInfo.Timing;
 import io.tailrace.postgres.Sql;
+import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Instant;
 import java.time.OffsetDateTime;
 import java.util.HexFormat;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -30,12 +28,10 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts and lists the commands of one database for operators. {@link RowActions} changes them. Opens a connection for
+ * Counts and reads the commands of one database for operators. {@link RowActions} changes them. Opens a connection for
  * each call. Thread-safe.
  */
 public final class CommandAdmin {
-
-    public static final int MAX_LIST_SIZE = 10_000;
 
     private static final String COLUMNS = """
             id, command_name, ordering_key, tenant_id, status, attempts, turn, place, reason, hold, dedup_key,
@@ -44,6 +40,11 @@ public final class CommandAdmin {
             List.of("created_at", "run_at", "not_before", "first_failed_at", "failed_at", "completed_at").stream()
                     .map(CommandAdmin::formatUtc)
                     .toList()));
+
+    private static final String FIND = """
+            SELECT %s, %s AS state, %s AS runs,
+                CASE WHEN status = 'COMPLETED' AND isfinite(completed_at) THEN completed_at END AS succeeded_at
+            FROM unnest(?::uuid[]) WITH ORDINALITY AS given (wanted, ordinal) JOIN %s c ON c.id = wanted ORDER BY ordinal""";
 
     private static final String COUNTS =
             "SELECT %s, c.hold IS NOT NULL, count(*) FROM %s c WHERE command_name LIKE ? GROUP BY 1, 2";
@@ -67,32 +68,6 @@ public final class CommandAdmin {
         return new CommandAdmin(source, OperatorDatabase.forConsole(source));
     }
 
-    /**
-     * Criteria for listing commands.
-     *
-     * @param name an exact name, or a prefix followed by {@code .*}
-     * @param limit 1 to {@link #MAX_LIST_SIZE}
-     */
-    public record Filter(
-            Optional<Status> status,
-            Optional<String> name,
-            Optional<String> orderingKey,
-            Optional<String> tenant,
-            int limit) {
-        public Filter {
-            Objects.requireNonNull(status, "status");
-            if (limit < 1 || limit > MAX_LIST_SIZE) {
-                throw new IllegalArgumentException(
-                        "the command list's limit must be 1 to " + MAX_LIST_SIZE + ", is " + limit);
-            }
-        }
-
-        /** Matches all tenants. */
-        public Filter(Optional<Status> status, Optional<String> name, Optional<String> orderingKey, int limit) {
-            this(status, name, orderingKey, Optional.empty(), limit);
-        }
-    }
-
     /** Counts commands by state. Scans the whole table. */
     public CommandCounts count(Optional<String> name) {
         Sql.RowMapper<CommandCounts> group =
@@ -104,37 +79,20 @@ public final class CommandAdmin {
         });
     }
 
-    /** Returns the matching commands, newest first. */
-    public List<CommandInfo> list(Filter filter) {
-        Map<String, Object> conditions = new LinkedHashMap<>();
-        conditions.put("command_name LIKE ?", likePattern(filter.name()));
-        filter.status().ifPresent(status -> conditions.put("status = ?", status.name()));
-        filter.orderingKey()
-                .ifPresent(key -> conditions.put("ordering_key = ANY (?::text[])", TypedText.spellingsForSql(key)));
-        filter.tenant()
-                .ifPresent(tenant -> conditions.put("tenant_id = ANY (?::text[])", TypedText.spellingsForSql(tenant)));
-        String selection = "%s ORDER BY created_at DESC, id DESC LIMIT %s"
-                .formatted(String.join(" AND ", conditions.keySet()), filter.limit());
-        return select("listing commands", selection, conditions.values().toArray());
-    }
-
     public Optional<CommandInfo> find(UUID id) {
-        return select("reading a command", "id = ?", id).stream().findFirst();
+        return database.call("reading a command", connection -> find(connection, tables, List.of(id))).stream()
+                .findFirst();
     }
 
-    private List<CommandInfo> select(String operation, String selection, Object... parameters) {
-        return database.call(operation, connection -> {
-            StateSql states = StateSql.read(connection, tables);
-            String sql = "SELECT %s, %s AS state, %s AS runs, %s AS succeeded_at FROM %s c WHERE %s"
-                    .formatted(
-                            COLUMNS,
-                            states.of(WorkTable.COMMANDS),
-                            states.runs(WorkTable.COMMANDS),
-                            "CASE WHEN status = 'COMPLETED' AND isfinite(completed_at) THEN completed_at END",
-                            table,
-                            selection);
-            return Sql.list(connection, sql, CommandAdmin::mapCommand, parameters);
-        });
+    /** Returns the commands in the order of their ids in the list, and omits those that do not exist. */
+    public static List<CommandInfo> find(Connection connection, TableNames tables, List<UUID> ids) throws SQLException {
+        StateSql states = StateSql.read(connection, tables);
+        String sql = FIND.formatted(
+                COLUMNS,
+                states.of(WorkTable.COMMANDS),
+                states.runs(WorkTable.COMMANDS),
+                tables.qualified(tables.internalCommand()));
+        return Sql.list(connection, sql, CommandAdmin::mapCommand, Sql.array(connection, "uuid", ids, id -> id));
     }
 
     /**

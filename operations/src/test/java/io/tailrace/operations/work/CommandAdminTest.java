@@ -12,10 +12,10 @@ import io.tailrace.operations.deadletter.DeadLetterFilter;
 import io.tailrace.operations.replay.DeadLetterAdmin;
 import io.tailrace.operations.replay.Replay;
 import io.tailrace.operations.replay.Replay.Outcome;
+import io.tailrace.operations.search.CommandList;
 import io.tailrace.operations.status.Reading;
 import io.tailrace.operations.status.StatusCollector;
 import io.tailrace.operations.upkeep.CommandPurge;
-import io.tailrace.operations.work.CommandAdmin.Filter;
 import io.tailrace.operations.work.CommandInfo.Status;
 import io.tailrace.operations.work.RowActions.ActionResult;
 import io.tailrace.testkit.PersianLocale;
@@ -252,7 +252,7 @@ class CommandAdminTest {
     }
 
     private List<UUID> list(Optional<Status> status, Optional<String> key) {
-        return commands.list(new Filter(status, Optional.empty(), key, 10)).stream()
+        return new CommandList(status, Optional.empty(), key, Optional.empty(), 10).read(config, Clock.systemUTC()).stream()
                 .map(CommandInfo::id)
                 .toList();
     }

@@ -8,10 +8,12 @@ import io.tailrace.contract.record.PauseKind;
 import io.tailrace.operations.RowState;
 import io.tailrace.operations.TableFixture;
 import io.tailrace.operations.WorkTable;
+import io.tailrace.operations.search.CommandList;
 import io.tailrace.postgres.Sql;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import java.sql.Connection;
+import java.time.Clock;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
@@ -78,15 +80,16 @@ class PauseAdminTest {
 
     @Test
     void pauseOfATenantShowsOnlyInItsRows(Stack stack) throws Exception {
-        SourceConfig source = TableFixture.on(stack).config.source();
+        TableFixture table = TableFixture.on(stack);
+        SourceConfig source = table.config.source();
         stack.execute("""
                 INSERT INTO tailrace.internal_command (command_name, tenant_id)
                 SELECT name, tenant FROM unnest('{mail,ship}'::text[]) name, unnest('{north,a@b,south,NULL}'::text[]) tenant""");
         new PauseAdmin(source).pause("mail@north", "ops", "");
         new PauseAdmin(source).pause("*@a@b", "ops", "");
 
-        assertThat(new CommandAdmin(source)
-                        .list(new CommandAdmin.Filter(Optional.empty(), Optional.empty(), Optional.empty(), 10)))
+        assertThat(new CommandList(Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty(), 10)
+                        .read(table.config, Clock.systemUTC()))
                 .filteredOn(row -> row.state() == RowState.PAUSED)
                 .extracting(row -> row.name() + " " + row.tenant().orElse(""))
                 .containsExactlyInAnyOrder("mail north", "mail a@b", "ship a@b");

@@ -15,14 +15,15 @@ import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.operations.RowState;
 import io.tailrace.operations.StoredSecrets;
+import io.tailrace.operations.search.CommandList;
 import io.tailrace.operations.work.CommandAdmin;
-import io.tailrace.operations.work.CommandAdmin.Filter;
 import io.tailrace.operations.work.CommandCounts;
 import io.tailrace.operations.work.CommandInfo;
 import io.tailrace.operations.work.CommandInfo.Status;
 import io.tailrace.operations.work.LimitedCommands;
 import io.tailrace.operations.work.PendingCommands;
 import io.tailrace.operations.work.Runs;
+import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -196,7 +197,7 @@ public final class CommandReadVerbs {
                 paramLabel = "<n>",
                 defaultValue = DEFAULT_LIMIT,
                 description = "Maximum number of rows (default: " + DEFAULT_LIMIT + ", at most "
-                        + CommandAdmin.MAX_LIST_SIZE + ").")
+                        + CommandList.MAX_SIZE + ").")
         private int limit;
 
         @Mixin
@@ -204,13 +205,13 @@ public final class CommandReadVerbs {
 
         @Override
         public Integer call() {
-            Filter filter = UsageError.ifInvalid(() -> new Filter(
+            CommandList list = UsageError.ifInvalid(() -> new CommandList(
                     Optional.ofNullable(status),
                     Optional.ofNullable(name),
                     Optional.ofNullable(key),
                     tenant.value(),
                     limit));
-            var found = new CommandAdmin(source()).list(filter);
+            var found = list.read(config.readAndProbe(ServerProbe.POSTGRES), Clock.systemUTC());
             output.printList(
                     found,
                     command -> row(command).with("error", firstLine(command.lastError())),
