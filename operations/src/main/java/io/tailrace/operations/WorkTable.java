@@ -16,6 +16,7 @@ import io.tailrace.contract.name.Topics;
  * <tr><td>{@code ${is_row r q}}</td><td>whether it is the row with {@code q.channel} and {@code q.id}</td></tr>
  * <tr><td>{@code ${same_key r s}}</td><td>whether two rows are ordered by the same key</td></tr>
  * <tr><td>{@code ${blocks_key r}}</td><td>whether later rows of its key must wait for it</td></tr>
+ * <tr><td>{@code ${key_order}}</td><td>the columns of the index that has those rows</td></tr>
  * <tr><td>{@code ${awaits_lost_request r}}</td><td>whether it waits for the time limit of a webhook's request that has ended
  *     without its answer</td></tr>
  * </table>
@@ -49,6 +50,7 @@ public enum WorkTable {
                 both.with("table", both.fill("${commands}"))
                         .with("id", "id")
                         .with("name", "command_name")
+                        .with("key_order", "ordering_key, place")
                         .withRule("channel", "'" + Topics.COMMANDS + "'")
                         .withRule("tenant", "${row}.tenant_id")
                         .withRule("run_at", "${row}.run_at")
@@ -58,6 +60,7 @@ public enum WorkTable {
                 both.with("table", both.fill("${inbox}"))
                         .with("id", "event_id")
                         .with("name", "event_name")
+                        .with("key_order", "subscription, source, ordering_key, place")
                         .withRule("channel", "${row}.subscription")
                         .withRule("tenant", "NULL")
                         .withRule("run_at", "${row}.created_at")

@@ -33,30 +33,16 @@ public final class DeadLetterReader {
 
     private final CompactedTopicReader topic;
     private final String channel;
-    private final Duration timeout;
     private final Optional<DeadLetterIndex> index;
 
     public DeadLetterReader(TailraceConfig config, String channel) {
         this(config, channel, Optional.empty());
     }
 
-    public DeadLetterReader(CompactedTopicReader topic, String channel, Duration timeout) {
-        this(topic, channel, timeout, Optional.empty());
-    }
-
     public DeadLetterReader(TailraceConfig config, String channel, Optional<DeadLetterIndex> index) {
-        this(
-                new CompactedTopicReader(config.kafka(), config.topicNames().deadLetters(channel)),
-                channel,
-                READ_TIMEOUT,
-                index);
-    }
-
-    private DeadLetterReader(
-            CompactedTopicReader topic, String channel, Duration timeout, Optional<DeadLetterIndex> index) {
-        this.topic = topic;
+        this.topic =
+                new CompactedTopicReader(config.kafka(), config.topicNames().deadLetters(channel));
         this.channel = channel;
-        this.timeout = timeout;
         this.index = index;
     }
 
@@ -113,25 +99,18 @@ public final class DeadLetterReader {
     }
 
     private <T> DeadLetterLog<T> read(Function<DeadLetter, Optional<T>> keep) {
-        return DeadLetterLog.read(topic, channel, timeout, live -> keep.apply(DeadLetter.of(channel, live)));
+        return DeadLetterLog.read(topic, channel, READ_TIMEOUT, live -> keep.apply(DeadLetter.of(channel, live)));
     }
 
     public Optional<List<DeadLetter>> indexed() {
-        return index.flatMap(letters -> letters.current(timeout));
+        return index.flatMap(letters -> letters.current(READ_TIMEOUT));
     }
 
     private List<DeadLetter> scan(DeadLetterFilter filter) {
         Predicate<DeadLetter> matcher = filter.matcher();
         DeadLetterSummarizer summarizer = new DeadLetterSummarizer();
-        return read(letter -> Optional.of(letter)
-                        .filter(matcher)
-                        .map(summarizer::summarize)
-                        .map(SortableLetter::of))
-                .live(SortableLetter::withKey)
-                .stream()
-                .sorted(SortableLetter.REPLAY_ORDER)
-                .map(SortableLetter::letter)
-                .toList();
+        return SortableLetter.inReplayOrder(read(letter ->
+                Optional.of(letter).filter(matcher).map(summarizer::summarize).map(SortableLetter::of)));
     }
 
     private static List<DeadLetter> select(List<DeadLetter> letters, DeadLetterFilter filter) {

@@ -1,7 +1,9 @@
 package io.tailrace.operations.deadletter;
 
+import io.tailrace.broker.deadletter.DeadLetterLog;
 import io.tailrace.contract.record.Place;
 import java.util.Comparator;
+import java.util.List;
 
 /** A dead letter with its sort key. Parsing the headers at each comparison would dominate a sort. */
 record SortableLetter(DeadLetter letter, String source, long place) {
@@ -17,6 +19,13 @@ record SortableLetter(DeadLetter letter, String source, long place) {
                 letter,
                 letter.source().intern(),
                 letter.place().map(Place::packed).orElse(0L));
+    }
+
+    static List<DeadLetter> inReplayOrder(DeadLetterLog<SortableLetter> log) {
+        return log.live(SortableLetter::withKey).stream()
+                .sorted(REPLAY_ORDER)
+                .map(SortableLetter::letter)
+                .toList();
     }
 
     SortableLetter withKey(String key) {

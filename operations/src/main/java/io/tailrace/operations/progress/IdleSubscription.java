@@ -1,10 +1,15 @@
 package io.tailrace.operations.progress;
 
 import io.tailrace.contract.name.TableNames;
+import io.tailrace.operations.NamedSql;
 import io.tailrace.operations.WorkTable;
+import io.tailrace.operations.work.QueueCounts;
+import io.tailrace.operations.work.QueueCounts.Counts;
 import io.tailrace.postgres.Sql;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.List;
+import java.util.Map;
 
 /**
  * A subscription that has run, but that no executor runs now, with the counts of its unfinished inbox rows.
@@ -17,18 +22,25 @@ public record IdleSubscription(String name, long pending, long dead, boolean isP
     private static final String IS_LARGE = "SELECT pg_relation_size(?::regclass) > 128e6";
 
     private static final String COUNT = """
-            SELECT count(*) FILTER (WHERE status = 'PENDING'), count(*) FILTER (WHERE status = 'DEAD')
-              FROM ${inbox} r WHERE subscription = ? AND\s""";
+            SELECT subscription, count(*) FILTER (WHERE status = 'PENDING'), count(*) FILTER (WHERE status = 'DEAD')
+              FROM ${inbox} WHERE subscription = ANY (?) AND status IN ('PENDING', 'DEAD') GROUP BY subscription""";
 
-    private static final String UNFINISHED = "status IN ('PENDING', 'DEAD')";
-
-    static IdleSubscription count(Connection connection, TableNames tables, String name) throws SQLException {
-        String inbox = tables.qualified(TableNames.DELIVERY);
-        boolean isLarge = Sql.isTrue(connection, IS_LARGE, inbox);
-        return Sql.one(
-                connection,
-                WorkTable.INBOX.sql(tables).fill(COUNT + (isLarge ? "${blocks_key r}" : UNFINISHED)),
-                row -> new IdleSubscription(name, row.getLong(1), row.getLong(2), isLarge),
-                name);
+    static List<IdleSubscription> count(Connection connection, TableNames tables, List<String> names)
+            throws SQLException {
+        boolean isLarge = Sql.isTrue(connection, IS_LARGE, tables.qualified(TableNames.DELIVERY));
+        Map<String, Counts> counts = isLarge
+                ? QueueCounts.count(connection, tables, WorkTable.INBOX, names).byChannel()
+                : Sql.map(
+                        connection,
+                        NamedSql.of(tables).fill(COUNT),
+                        String.class,
+                        Counts::of,
+                        Sql.array(connection, "text", names, name -> name));
+        return names.stream()
+                .map(name -> {
+                    Counts own = counts.getOrDefault(name, Counts.NONE);
+                    return new IdleSubscription(name, own.pending(), own.dead(), isLarge);
+                })
+                .toList();
     }
 }

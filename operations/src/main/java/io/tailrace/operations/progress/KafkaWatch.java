@@ -16,9 +16,12 @@ import io.tailrace.postgres.SubscriptionStartTable;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -67,7 +70,7 @@ public final class KafkaWatch implements AutoCloseable {
         }
     }
 
-    private record Version(Uuid topicId, Map<TopicPartition, Long> ends) {}
+    private record Version(Set<Uuid> topicIds, Map<TopicPartition, Long> ends) {}
 
     private record Result<T>(T value, Version version, Instant expiresAt) {}
 
@@ -103,16 +106,18 @@ public final class KafkaWatch implements AutoCloseable {
             SubscriptionStartTable table = new SubscriptionStartTable(connection, source.tables());
             return table.isReadable() ? table.read() : List.of();
         });
-        return starts.stream()
+        List<String> idle = starts.stream()
                 .map(SubscriptionStartTable.Start::subscription)
                 .distinct()
                 .filter(name -> !except.contains(name))
                 .filter(name -> call(admin ->
                         AdminCalls.isKnownToBeIdle(admin, config.namespace().executorGroup(name, source.name()))))
-                .map(name -> database.call(
-                        "counting rows of subscription " + name,
-                        connection -> IdleSubscription.count(connection, source.tables(), name)))
                 .toList();
+        return idle.isEmpty()
+                ? List.of()
+                : database.call(
+                        "counting rows of idle subscriptions",
+                        connection -> IdleSubscription.count(connection, source.tables(), idle));
     }
 
     /** Returns the {@link TopicRisks} that upkeep has found last. */
@@ -121,16 +126,16 @@ public final class KafkaWatch implements AutoCloseable {
     }
 
     /**
-     * Returns a read that gives its last result again while the topic has no new record.
+     * Returns a read that gives its last result again while the topics have no new record.
      *
-     * @param read must read the topic up to its high watermark
+     * @param read must read the topics up to their high watermarks
      * @param isReusable false for a result that changes with time alone
      */
-    public <T> Supplier<T> onChange(String topic, Supplier<T> read, Predicate<T> isReusable) {
+    public <T> Supplier<T> onChange(List<String> topics, Supplier<T> read, Predicate<T> isReusable) {
         AtomicReference<Optional<Result<T>>> last = new AtomicReference<>(Optional.empty());
         return () -> {
             // Taken first, so that a record that arrives during the read causes another.
-            Optional<Version> version = call(admin -> version(admin, topic));
+            Optional<Version> version = call(admin -> version(admin, topics));
             Instant now = clock.instant();
             return last.get()
                     .filter(result -> version.equals(Optional.of(result.version())) && now.isBefore(result.expiresAt()))
@@ -144,15 +149,17 @@ public final class KafkaWatch implements AutoCloseable {
         };
     }
 
-    private static Optional<Version> version(Admin admin, String topic) {
-        return AdminCalls.describeExisting(admin, List.of(topic)).values().stream()
-                .findAny()
-                .map(found -> {
-                    List<TopicPartition> partitions = found.partitions().stream()
-                            .map(each -> new TopicPartition(topic, each.partition()))
-                            .toList();
-                    return new Version(found.topicId(), AdminCalls.listOffsets(admin, partitions, OffsetSpec.latest()));
-                });
+    /** Returns empty if a topic is missing. */
+    private static Optional<Version> version(Admin admin, List<String> topics) {
+        Set<Uuid> ids = new HashSet<>();
+        List<TopicPartition> partitions = new ArrayList<>();
+        AdminCalls.describeExisting(admin, topics).forEach((topic, found) -> {
+            ids.add(found.topicId());
+            found.partitions().forEach(each -> partitions.add(new TopicPartition(topic, each.partition())));
+        });
+        return ids.size() < topics.size()
+                ? Optional.empty()
+                : Optional.of(new Version(ids, AdminCalls.listOffsets(admin, partitions, OffsetSpec.latest())));
     }
 
     private <T> T call(Function<Admin, T> work) {

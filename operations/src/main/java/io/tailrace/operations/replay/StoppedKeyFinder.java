@@ -74,7 +74,7 @@ public final class StoppedKeyFinder {
     }
 
     /** Reads only the router's changelog, not the database. */
-    public StoppedKeys findInLanes(List<DeadLetter> letters) {
+    private StoppedKeys findInLanes(List<DeadLetter> letters) {
         List<DeadLetter> keyed = letters.stream()
                 .filter(letter ->
                         letter.orderingKey().isPresent() && letter.place().isPresent())

@@ -292,7 +292,8 @@ final class TableSearch {
 
         /** Spares most rows the computation of their time, which costs several times more than reading them. */
         private String mayBeAmongNewest() {
-            Instant last = found.size() < limit ? Instant.MIN : found.get(limit - 1).writtenAt();
+            Instant last =
+                    found.size() < limit ? Instant.MIN : found.get(limit - 1).writtenAt();
             return ordered.contains(last)
                     ? "(stored_at >= '%s' OR %s)"
                             .formatted(last, between(TimeIds.before(last), TimeIds.before(ordered.until())))

@@ -19,6 +19,11 @@ public final class Amounts {
         return String.format(Locale.ROOT, "%,d", value);
     }
 
+    /** Writes an estimate with two digits, as in "about 1,200". */
+    public static String number(long value, boolean isEstimate) {
+        return isEstimate ? "about " + number(roughly(value)) : number(value);
+    }
+
     public static String bytes(long bytes) {
         long amount = bytes;
         int unit = 0;

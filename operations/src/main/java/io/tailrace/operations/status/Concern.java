@@ -15,7 +15,7 @@ import java.util.function.Function;
  *
  * @param details the first few of the keys, names or errors concerned
  * @param command a shell command that helps, with its arguments quoted; empty if there is none
- * @param rows how many rows it is known to affect, by which it is ranked; zero if its kind counts none
+ * @param rows how many rows it is known to affect now, by which it is ranked; zero if its kind counts none
  */
 public record Concern(Kind kind, Line title, List<Line> details, String remedy, String command, long rows) {
 
@@ -62,8 +62,8 @@ public record Concern(Kind kind, Line title, List<Line> details, String remedy, 
         SCHEDULE_UNDECLARED(Level.WARNING),
         KEYS_RETRYING(Level.WARNING),
         COMMANDS_FAILING(Level.WARNING),
-        DEAD_LETTERS(Level.WARNING),
         COMMANDS_LATE(Level.WARNING),
+        DEAD_LETTERS(Level.WARNING),
         PAUSED(Level.WARNING),
         INBOUND_IDS_SHARED(Level.WARNING),
         SUBSCRIPTION_ABANDONED(Level.WARNING),

@@ -6,7 +6,7 @@ import io.tailrace.broker.topic.TopicRisks;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.operations.OperatorDatabase;
-import io.tailrace.operations.deadletter.DeadLetterCatalog;
+import io.tailrace.operations.deadletter.DeadLetterSummary;
 import io.tailrace.operations.history.History;
 import io.tailrace.operations.history.HistoryReader;
 import io.tailrace.operations.inbound.InboundTopic;
@@ -31,13 +31,11 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 
 /** Supplies a verdict with what a {@link StatusReport} holds, and reads the rest from the servers, once. Not thread-safe. */
 public final class DirectReadings implements Readings {
 
-    private static final Duration SCAN_LIMIT = Duration.ofSeconds(5);
     private static final Duration HISTORY = Duration.ofMinutes(5);
 
     private final TailraceConfig config;
@@ -91,12 +89,12 @@ public final class DirectReadings implements Readings {
 
     @Override
     public Reading<WaitingKey.Listing> eventKeys() {
-        return fromKafka(() -> tracer.eventKeys(Optional.empty()));
+        return report.eventKeys();
     }
 
     @Override
-    public Reading<List<DeadLetterCatalog.Group>> deadLetters(String channel) {
-        return Objects.requireNonNull(report.deadLetters().get(channel)).map(StatusCollector.DeadLetters::groups);
+    public Reading<DeadLetterSummary> deadLetters(String channel) {
+        return Objects.requireNonNull(report.deadLetters().get(channel));
     }
 
     @Override
@@ -114,15 +112,9 @@ public final class DirectReadings implements Readings {
         return status(source).pauses();
     }
 
-    /**
-     * Scans the table again, for a limited time. If the report's exact count also grouped by name, it would take twice as
-     * long, and reach its statement timeout on a table of half the size.
-     */
     @Override
     public Reading<PendingCommands.Scan<PendingCommands.NameCounts>> commands(SourceConfig source) {
-        return Reading.attempt(
-                status(source).commands().error(),
-                new PendingCommands(source, new OperatorDatabase(source), SCAN_LIMIT)::countByName);
+        return status(source).commands().map(PendingCommands.Survey::names);
     }
 
     @Override
@@ -164,11 +156,8 @@ public final class DirectReadings implements Readings {
 
     @Override
     public List<String> otherErrors() {
-        return Stream.concat(
-                        report.sources().stream()
-                                .map(source -> source.position().error()),
-                        report.stoppedKeys().stream().map(Reading::error))
-                .flatMap(Optional::stream)
+        return report.sources().stream()
+                .flatMap(source -> source.position().error().stream())
                 .toList();
     }
 

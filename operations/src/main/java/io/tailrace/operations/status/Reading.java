@@ -32,6 +32,12 @@ public record Reading<T>(Optional<T> value, Optional<String> error) {
         }
     }
 
+    /** Like {@link #map}, for a step that may fail as a read does. */
+    public <R> Reading<R> attempt(Function<T, R> step) {
+        return value.map(known -> attempt(Optional.empty(), () -> step.apply(known)))
+                .orElseGet(() -> new Reading<>(Optional.empty(), error));
+    }
+
     public <R> Reading<R> map(Function<T, R> mapper) {
         return new Reading<>(value.map(mapper), error);
     }

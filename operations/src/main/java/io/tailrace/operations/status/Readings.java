@@ -2,7 +2,7 @@ package io.tailrace.operations.status;
 
 import io.tailrace.broker.client.ReplicationCheck.TooFewBrokers;
 import io.tailrace.contract.config.SourceConfig;
-import io.tailrace.operations.deadletter.DeadLetterCatalog;
+import io.tailrace.operations.deadletter.DeadLetterSummary;
 import io.tailrace.operations.inbound.InboundTopic;
 import io.tailrace.operations.progress.IdleSubscription;
 import io.tailrace.operations.trace.WaitingKey;
@@ -17,8 +17,7 @@ public interface Readings extends StallReadings {
 
     Reading<WaitingKey.Listing> eventKeys();
 
-    /** The largest group comes first. */
-    Reading<List<DeadLetterCatalog.Group>> deadLetters(String channel);
+    Reading<DeadLetterSummary> deadLetters(String channel);
 
     Reading<WaitingKey.Listing> tableKeys(SourceConfig source);
 

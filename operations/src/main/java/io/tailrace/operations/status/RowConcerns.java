@@ -15,6 +15,7 @@ import io.tailrace.operations.RowState;
 import io.tailrace.operations.ShellText;
 import io.tailrace.operations.deadletter.DeadLetter;
 import io.tailrace.operations.deadletter.DeadLetterCatalog;
+import io.tailrace.operations.deadletter.DeadLetterSummary;
 import io.tailrace.operations.deadletter.RootCause;
 import io.tailrace.operations.status.Concern.Kind;
 import io.tailrace.operations.status.Concern.Line;
@@ -240,13 +241,23 @@ final class RowConcerns {
                 + (error.isEmpty() ? "" : ": " + SafeText.of(error));
     }
 
-    static List<Concern> ofDeadLetters(String channel, List<DeadLetterCatalog.Group> groups) {
-        if (groups.isEmpty()) {
-            return List.of();
-        }
-        long count = groups.stream().mapToLong(DeadLetterCatalog.Group::count).sum();
-        Line title =
-                Line.of("", Plural.of(count, "dead letter") + " in " + channel, "", new Target.DeadLetters(channel));
+    /** Only recent dead letters rank a channel. They never expire, so the old ones would outrank all that fails now. */
+    static List<Concern> ofDeadLetters(Map<String, DeadLetterSummary> byChannel) {
+        return byChannel.entrySet().stream()
+                .filter(channel -> !channel.getValue().groups().isEmpty())
+                .sorted(Comparator.comparingLong(channel -> -channel.getValue().count()))
+                .map(channel -> deadLetters(channel.getKey(), channel.getValue()))
+                .toList();
+    }
+
+    private static Concern deadLetters(String channel, DeadLetterSummary letters) {
+        List<DeadLetterCatalog.Group> groups = letters.groups();
+        String bound = letters.isComplete() ? "" : "At least ";
+        Line title = Line.of(
+                bound,
+                Plural.of(letters.count(), "dead letter") + " in " + channel,
+                "",
+                new Target.DeadLetters(channel));
         String remedy = groups.stream()
                 .map(group -> isUnreadable(group.latest())
                         ? RowState.UNREADABLE_REMEDY
@@ -256,17 +267,17 @@ final class RowConcerns {
                 .distinct()
                 .sorted(Comparator.comparing(RowState.UNREADABLE_REMEDY::equals))
                 .collect(Collectors.joining(" "));
-        return List.of(Concern.of(Kind.DEAD_LETTERS, title, remedy)
-                .affecting(count)
-                .listing(groups, RowConcerns::cause)
-                .run("tailrace dlq groups --channel " + channel));
+        return Concern.of(Kind.DEAD_LETTERS, title, remedy)
+                .affecting(letters.recent())
+                .listing(groups, group -> cause(group, bound))
+                .run("tailrace dlq groups --channel " + channel);
     }
 
     private static boolean isUnreadable(DeadLetter letter) {
         return letter.name().equals(Received.UNREADABLE_NAME);
     }
 
-    private static Line cause(DeadLetterCatalog.Group group) {
+    private static Line cause(DeadLetterCatalog.Group group, String bound) {
         DeadLetter letter = group.latest();
         RootCause root = letter.rootCause();
         String error = Stream.of(root.message(), root.errorClass())
@@ -275,7 +286,8 @@ final class RowConcerns {
                 .orElse(letter.reason());
         // The error of an unreadable record is bounded, and ends with the cause.
         String shown = isUnreadable(letter) ? SafeText.singleLine(letter.errorMessage()) : SafeText.of(error);
-        return Line.of(Amounts.number(group.count()) + " × ", letter.name(), ": " + shown, new Target.Cause(group));
+        return Line.of(
+                bound + Amounts.number(group.count()) + " × ", letter.name(), ": " + shown, new Target.Cause(group));
     }
 
     /** @param suffix names the source, if there are several */

@@ -9,22 +9,22 @@ import io.tailrace.broker.read.CompactedTopicReader;
 import io.tailrace.broker.read.ScanLimit;
 import io.tailrace.broker.read.TopicScanner;
 import io.tailrace.broker.subscription.Enrollment;
+import io.tailrace.contract.Daemons;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.operations.OperatorDatabase;
-import io.tailrace.operations.deadletter.DeadLetter;
-import io.tailrace.operations.deadletter.DeadLetterCatalog;
-import io.tailrace.operations.deadletter.DeadLetterFilter;
-import io.tailrace.operations.deadletter.DeadLetterReader;
+import io.tailrace.operations.deadletter.DeadLetterSummary;
+import io.tailrace.operations.deadletter.DeadLetterSurvey;
+import io.tailrace.operations.progress.KafkaProgress;
 import io.tailrace.operations.progress.UnreadEvents;
-import io.tailrace.operations.replay.StoppedKeyFinder;
-import io.tailrace.operations.replay.StoppedKeys;
-import io.tailrace.operations.work.CommandAdmin;
-import io.tailrace.operations.work.CommandCounts;
+import io.tailrace.operations.replay.DeadLetterAdmin;
+import io.tailrace.operations.trace.RowTracer;
+import io.tailrace.operations.trace.WaitingKey;
 import io.tailrace.operations.work.PauseAdmin;
+import io.tailrace.operations.work.PendingCommands;
 import io.tailrace.postgres.Sql;
 import io.tailrace.postgres.format.Lsn;
 import io.tailrace.postgres.format.PositionJson;
@@ -35,8 +35,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.kafka.clients.admin.Admin;
@@ -55,6 +57,8 @@ public final class StatusCollector {
     private static final Duration KAFKA_TIMEOUT = Duration.ofSeconds(10);
 
     private static final Duration READ_TIMEOUT = Duration.ofSeconds(15);
+
+    private static final Duration SCAN_LIMIT = Duration.ofSeconds(5);
 
     private static final String SLOT_STATE = """
             SELECT slot_name, active, wal_status, confirmed_flush_lsn::text,
@@ -80,25 +84,14 @@ public final class StatusCollector {
      *
      * @param sources in configuration order
      * @param deadLetters by channel
+     * @param eventKeys the keys whose events wait in the router
      */
     public record StatusReport(
-            List<SourceStatus> sources, Reading<List<Lag>> lags, Map<String, Reading<DeadLetters>> deadLetters) {
-
-        /** Returns the checks for stopped keys, of the channels whose dead letters could be read. */
-        public List<Reading<StoppedKeys>> stoppedKeys() {
-            return deadLetters.values().stream()
-                    .flatMap(channel -> channel.value().stream())
-                    .map(DeadLetters::stoppedKeys)
-                    .toList();
-        }
-
-        /** Returns the number of dead letters that are known to stop their key. */
-        public long stoppedKeyCount() {
-            return stoppedKeys().stream()
-                    .flatMap(keys -> keys.value().stream())
-                    .mapToLong(keys -> keys.byRow().size())
-                    .sum();
-        }
+            List<SourceStatus> sources,
+            Reading<List<Lag>> lags,
+            Map<String, Reading<DeadLetterSummary>> deadLetters,
+            Reading<WaitingKey.Listing> eventKeys,
+            StoppedKeyCount stoppedKeys) {
 
         /** Returns the errors of all readings, each once. */
         public List<String> problems() {
@@ -106,17 +99,12 @@ public final class StatusCollector {
             sources.forEach(each -> all.addAll(List.of(each.slot(), each.commands(), each.pauses(), each.position())));
             all.add(lags);
             all.addAll(deadLetters.values());
-            all.addAll(stoppedKeys());
             return all.stream()
                     .flatMap(each -> each.error().stream())
                     .distinct()
                     .toList();
         }
     }
-
-    /** The dead letters of one channel. */
-    public record DeadLetters(
-            Map<String, Long> byReason, List<DeadLetterCatalog.Group> groups, Reading<StoppedKeys> stoppedKeys) {}
 
     /**
      * The status of one source database.
@@ -129,7 +117,7 @@ public final class StatusCollector {
             String name,
             Reading<Optional<SlotState>> slot,
             Reading<Optional<Position>> position,
-            Reading<CommandCounts> commands,
+            Reading<PendingCommands.Survey> commands,
             Reading<Map<String, List<PauseAdmin.Pause>>> pauses) {
 
         /** Empty also if the read has failed. */
@@ -204,28 +192,35 @@ public final class StatusCollector {
      */
     public StatusReport collect(
             Function<TailraceConfig, Optional<String>> sourceProblem, Optional<String> kafkaProblem) {
-        List<SourceStatus> sources = config.eachSource().stream()
-                .map(sourceConfig -> source(sourceConfig, sourceProblem.apply(sourceConfig), kafkaProblem))
-                .toList();
-        Reading<List<Lag>> lags = Reading.attempt(kafkaProblem, this::lags);
-        Map<String, Reading<DeadLetters>> deadLetters = new TreeMap<>();
-        StatusReport report = new StatusReport(sources, lags, deadLetters);
-        for (String channel : config.channels()) {
-            // After an earlier failure, avoid waiting for the database again.
-            boolean asksDatabase = report.problems().isEmpty();
-            deadLetters.put(channel, Reading.attempt(kafkaProblem, () -> deadLetters(channel, asksDatabase)));
+        List<CompletableFuture<SourceStatus>> started = new ArrayList<>();
+        for (TailraceConfig one : config.eachSource()) {
+            started.add(source(one, sourceProblem.apply(one), kafkaProblem));
         }
-        return report;
+        Reading<List<Lag>> lags = Reading.attempt(kafkaProblem, this::lags);
+        Reading<DeadLetterSurvey> survey = Reading.attempt(kafkaProblem, () -> DeadLetterSurvey.read(config, clock));
+        Map<String, Reading<DeadLetterSummary>> deadLetters = new TreeMap<>();
+        config.channels().forEach(channel -> deadLetters.put(channel, survey.attempt(all -> all.of(channel))));
+        Reading<WaitingKey.Listing> eventKeys = Reading.attempt(
+                lags.error(), () -> new RowTracer(config, new DeadLetterAdmin(config)).eventKeys(Optional.empty()));
+        List<SourceStatus> sources =
+                started.stream().map(CompletableFuture::join).toList();
+        return new StatusReport(
+                sources, lags, deadLetters, eventKeys, StoppedKeyCount.read(config, sources, deadLetters, eventKeys));
     }
 
-    private SourceStatus source(TailraceConfig one, Optional<String> problem, Optional<String> kafkaProblem) {
+    /** Scans the command table on another thread, because that takes seconds in which Kafka can be read. */
+    private CompletableFuture<SourceStatus> source(
+            TailraceConfig one, Optional<String> problem, Optional<String> kafkaProblem) {
         SourceConfig source = one.source();
-        return new SourceStatus(
-                source.name(),
-                Reading.attempt(problem, () -> slot(one, new OperatorDatabase(source))),
-                Reading.attempt(kafkaProblem, () -> position(one.slot())),
-                Reading.attempt(problem, () -> new CommandAdmin(source).count(Optional.empty())),
-                Reading.attempt(problem, () -> new TreeMap<>(PauseAdmin.byChannel(one, source, PauseAdmin::list))));
+        OperatorDatabase database = new OperatorDatabase(source);
+        var commands = CompletableFuture.supplyAsync(
+                () -> Reading.attempt(problem, new PendingCommands(source, database, SCAN_LIMIT)::survey),
+                task -> Daemons.start("tailrace-status-scan", task));
+        Reading<Optional<SlotState>> slot = Reading.attempt(problem, () -> slot(one, database));
+        Reading<Optional<Position>> position = Reading.attempt(kafkaProblem, () -> position(one.slot()));
+        Reading<Map<String, List<PauseAdmin.Pause>>> pauses = Reading.attempt(
+                problem, () -> new TreeMap<>(PauseAdmin.byChannel(source, KafkaProgress.executorChannels(one), database, OptionalInt.empty())));
+        return commands.thenApply(survey -> new SourceStatus(source.name(), slot, position, survey, pauses));
     }
 
     /** Reads the replication slot of a source; empty if it does not exist. */
@@ -321,19 +316,5 @@ public final class StatusCollector {
         return new CompactedTopicReader(kafka, config.topicNames().positions())
                 .read(Bytes.utf8(slot), readTimeout)
                 .map(live -> new Position(live.value().utf8(), clock.millis() - live.timestampMs()));
-    }
-
-    private DeadLetters deadLetters(String channel, boolean asksDatabase) {
-        CompactedTopicReader topic =
-                new CompactedTopicReader(kafka, config.topicNames().deadLetters(channel));
-        List<DeadLetter> letters =
-                new DeadLetterReader(topic, channel, readTimeout).listWithoutPayloads(DeadLetterFilter.ALL);
-        Map<String, Long> byReason = new TreeMap<>();
-        letters.forEach(letter -> byReason.merge(letter.reason(), 1L, Long::sum));
-        StoppedKeyFinder keys = new StoppedKeyFinder(config);
-        return new DeadLetters(
-                byReason,
-                DeadLetterCatalog.EMPTY.updatedTo(letters).groups(DeadLetterFilter.ALL),
-                Reading.attempt(Optional.empty(), () -> asksDatabase ? keys.find(letters) : keys.findInLanes(letters)));
     }
 }

@@ -6,6 +6,7 @@ import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.history.Incident;
 import io.tailrace.contract.history.Reporter;
+import io.tailrace.operations.deadletter.DeadLetterSummary;
 import io.tailrace.operations.history.History;
 import io.tailrace.operations.history.IncidentEntry;
 import io.tailrace.operations.inbound.InboundTopic;
@@ -22,6 +23,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -215,10 +217,7 @@ public record StatusVerdict(Concern headline, List<Concern> others, FlowReport f
         void checkRows(Readings all, FlowReport flow, Instant now) {
             List<WaitingKey.Listing> keys = new ArrayList<>();
             take(KAFKA, "The router's waiting events", all.eventKeys()).ifPresent(keys::add);
-            for (String channel : config.channels()) {
-                take(KAFKA, "The dead letters of " + channel, all.deadLetters(channel))
-                        .ifPresent(groups -> concerns.addAll(RowConcerns.ofDeadLetters(channel, groups)));
-            }
+            checkDeadLetters(all);
             for (SourceConfig source : config.sources()) {
                 take(database(source), "The waiting keys", all.tableKeys(source))
                         .ifPresent(keys::add);
@@ -233,6 +232,22 @@ public record StatusVerdict(Concern headline, List<Concern> others, FlowReport f
             WaitingKey.Listing merged = WaitingKey.Listing.merge(keys);
             concerns.addAll(RowConcerns.ofKeys(merged, config, now));
             leftOut.addAll(merged.gaps());
+        }
+
+        private void checkDeadLetters(Readings all) {
+            Map<String, DeadLetterSummary> byChannel = new LinkedHashMap<>();
+            for (String channel : config.channels()) {
+                take(KAFKA, "The dead letters of " + channel, all.deadLetters(channel))
+                        .ifPresent(letters -> byChannel.put(channel, letters));
+            }
+            concerns.addAll(RowConcerns.ofDeadLetters(byChannel));
+            byChannel.forEach((channel, letters) -> {
+                if (!letters.isComplete() && letters.groups().isEmpty()) {
+                    leftOut.add(
+                            "%1$s has no new dead letter, but may have old ones. See: tailrace dlq groups --channel %1$s"
+                                    .formatted(channel));
+                }
+            });
         }
 
         void checkPausesAndSchedules(SourceConfig source, Instant now) {

@@ -15,6 +15,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -56,8 +57,7 @@ final class WatchReadings implements StallReadings, AutoCloseable {
         return fromDatabase(
                 source,
                 List.of("pauses"),
-                database -> PauseAdmin.byChannel(
-                        config, source, admin -> admin.listForConsole(database, RowConcerns.MAX_PAUSED_ROWS + 1)));
+                database -> PauseAdmin.byChannel(source, KafkaProgress.executorChannels(config), database, OptionalInt.of(RowConcerns.MAX_PAUSED_ROWS + 1)));
     }
 
     @Override

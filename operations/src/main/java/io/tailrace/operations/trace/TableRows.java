@@ -99,6 +99,11 @@ final class TableRows {
                       SELECT n.* FROM heads h, LATERAL (SELECT * FROM ${queued} AND ordering_key > h.ordering_key
                                                         ORDER BY ordering_key, place LIMIT 1) n)""";
 
+    private static final String SUBSCRIPTIONS_WITH_KEYS = """
+            SELECT channel FROM unnest(?::text[]) AS given (channel),
+                LATERAL (SELECT FROM ${inbox} r WHERE subscription = channel AND source = ? AND ${blocks_key r}
+                         AND ordering_key IS NOT NULL ORDER BY ordering_key, place LIMIT 1) queued""";
+
     /** No index has the tenant, so this reads the waiting commands until it has enough keys. */
     private static final String KEYS_OF_TENANT =
             "SELECT DISTINCT ordering_key AS wanted FROM ${queued} AND ordering_key ${from_key} ? AND tenant_id = ?";
@@ -209,7 +214,7 @@ final class TableRows {
         return read("listing waiting keys", connection -> {
             List<WaitingKey> all = new ArrayList<>();
             StateSql states = StateSql.read(connection, tables);
-            for (String channel : KafkaProgress.executorChannels(config)) {
+            for (String channel : channelsWithKeys(connection)) {
                 List<WaitingKey> keys = heads.read(connection, channel, states);
                 if (keys.size() == MAX_KEYS) {
                     gaps.add("Only the alphabetically first %s keys of %s in %s were read. Give a key to look it up."
@@ -219,6 +224,20 @@ final class TableRows {
             }
             return all;
         });
+    }
+
+    /** Leaves out the subscriptions in which no key waits, so that they cost no statement. */
+    private List<String> channelsWithKeys(Connection connection) throws SQLException {
+        List<String> channels = new ArrayList<>(List.of(Topics.COMMANDS));
+        if (!config.subscriptions().isEmpty()) {
+            channels.addAll(Sql.list(
+                    connection,
+                    WorkTable.INBOX.sql(tables).fill(SUBSCRIPTIONS_WITH_KEYS),
+                    row -> row.getString(1),
+                    Sql.array(connection, "text", config.subscriptionNames(), name -> name),
+                    config.ceSource()));
+        }
+        return channels;
     }
 
     /** Synchronized, so that concurrent lookups use one connection at a time. */

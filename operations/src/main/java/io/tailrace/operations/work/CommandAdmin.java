@@ -47,7 +47,7 @@ public final class CommandAdmin {
             FROM unnest(?::uuid[]) WITH ORDINALITY AS given (wanted, ordinal) JOIN %s c ON c.id = wanted ORDER BY ordinal""";
 
     private static final String COUNTS =
-            "SELECT %s, c.hold IS NOT NULL, count(*) FROM %s c WHERE command_name LIKE ? GROUP BY 1, 2";
+            "SELECT %s, c.hold IS NOT NULL, count(*) FROM %s c %s WHERE command_name LIKE ? GROUP BY 1, 2";
 
     private final OperatorDatabase database;
     private final TableNames tables;
@@ -70,13 +70,21 @@ public final class CommandAdmin {
 
     /** Counts commands by state. Scans the whole table. */
     public CommandCounts count(Optional<String> name) {
-        Sql.RowMapper<CommandCounts> group =
-                row -> CommandCounts.of(RowState.valueOf(row.getString(1)), row.getBoolean(2), row.getLong(3));
-        return database.call("counting commands", connection -> {
-            String sql = COUNTS.formatted(StateSql.read(connection, tables).of(WorkTable.COMMANDS), table);
-            return Sql.list(connection, sql, group, likePattern(name)).stream()
-                    .reduce(CommandCounts.NONE, CommandCounts::plus);
-        });
+        return database.call("counting commands", connection -> count(connection, tables, name, 1));
+    }
+
+    /** @param share of the table's pages to read; below 1, the counts are extrapolated from a random sample */
+    static CommandCounts count(Connection connection, TableNames tables, Optional<String> name, double share)
+            throws SQLException {
+        Sql.RowMapper<CommandCounts> group = row -> CommandCounts.of(
+                RowState.valueOf(row.getString(1)), row.getBoolean(2), Math.round(row.getLong(3) / share));
+        String sql = COUNTS.formatted(
+                StateSql.read(connection, tables).of(WorkTable.COMMANDS),
+                tables.qualified(tables.internalCommand()),
+                // The same pages each time, so that a repeated estimate changes only with the table.
+                share < 1 ? "TABLESAMPLE SYSTEM (" + 100 * share + ") REPEATABLE (0)" : "");
+        return Sql.list(connection, sql, group, likePattern(name)).stream()
+                .reduce(CommandCounts.NONE, CommandCounts::plus);
     }
 
     public Optional<CommandInfo> find(UUID id) {

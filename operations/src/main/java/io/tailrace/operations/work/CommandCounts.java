@@ -3,7 +3,9 @@ package io.tailrace.operations.work;
 import io.tailrace.operations.RowState;
 import io.tailrace.operations.work.CommandInfo.Status;
 import java.util.EnumMap;
+import java.util.HashMap;
 import java.util.Map;
+import java.util.Set;
 
 /**
  * The number of commands in each state.
@@ -25,6 +27,21 @@ public record CommandCounts(Map<RowState, Long> byState, long unparked) {
         sums.putAll(byState);
         other.byState.forEach((state, count) -> sums.merge(state, count, Long::sum));
         return new CommandCounts(sums, unparked + other.unparked);
+    }
+
+    /** Returns the larger of the two counts for each state. */
+    CommandCounts atLeast(CommandCounts other) {
+        Map<RowState, Long> larger = new EnumMap<>(RowState.class);
+        larger.putAll(byState);
+        other.byState.forEach((state, count) -> larger.merge(state, count, Math::max));
+        return new CommandCounts(larger, Math.max(unparked, other.unparked));
+    }
+
+    /** Returns only the completed and the cancelled commands. */
+    CommandCounts ended() {
+        Map<RowState, Long> ended = new HashMap<>(byState);
+        ended.keySet().retainAll(Set.of(RowState.COMPLETED, RowState.CANCELLED));
+        return new CommandCounts(ended, 0);
     }
 
     public long count(RowState state) {

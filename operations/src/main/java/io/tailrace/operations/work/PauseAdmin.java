@@ -2,19 +2,23 @@ package io.tailrace.operations.work;
 
 import io.tailrace.contract.config.LimitConfig;
 import io.tailrace.contract.config.SourceConfig;
-import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.PauseKind;
 import io.tailrace.operations.NamedSql;
 import io.tailrace.operations.OperatorDatabase;
+import io.tailrace.operations.WorkTable;
+import io.tailrace.postgres.Sql;
+import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
-import java.util.function.Function;
+import java.util.OptionalInt;
 
 /**
  * Pauses and resumes command names, or the event names of one subscription. Pauses are stored in the database and
@@ -36,10 +40,10 @@ public final class PauseAdmin {
                 AND NOT starts_with(d.hold, '${limit_prefix}')${limit})""";
 
     private static final String LIST = """
-            SELECT p.name, p.kind, p."by", p.note,
+            SELECT p.subscription, p.name, p.kind, p."by", p.note,
                 to_char(p.since AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS.MS"Z"') AS since,
                 (SELECT count(*) FROM (${rows}) AS waiting) AS held
-            FROM ${schema.pause} p WHERE p.subscription = ? ORDER BY p.name""";
+            FROM ${schema.pause} p WHERE p.subscription = ANY (?) ORDER BY p.name""";
 
     private final SourceConfig source;
     private final TableNames tables;
@@ -72,14 +76,28 @@ public final class PauseAdmin {
     public record Pause(
             String name, PauseKind kind, String since, Optional<String> by, Optional<String> note, long rows) {}
 
-    /** Returns the pauses of each channel that has any, with the commands first. */
+    /**
+     * Returns the pauses of each of the channels that has any, with the commands first.
+     *
+     * @param maxRows counts at most so many for each pause; empty to count all
+     */
     public static Map<String, List<Pause>> byChannel(
-            TailraceConfig config, SourceConfig source, Function<PauseAdmin, List<Pause>> list) {
-        Map<String, List<Pause>> pauses = new LinkedHashMap<>();
-        pauses.put(Topics.COMMANDS, list.apply(new PauseAdmin(source)));
-        config.subscriptionNames().forEach(name -> pauses.put(name, list.apply(ofEvents(source, name))));
-        pauses.values().removeIf(List::isEmpty);
-        return pauses;
+            SourceConfig source, List<String> channels, OperatorDatabase reader, OptionalInt maxRows) {
+        // The order makes the planner use the index. With only a limit, it may scan the table for a rare name.
+        String limit = maxRows.isPresent() ? " ORDER BY hold, place LIMIT " + maxRows.getAsInt() : "";
+        return reader.call("listing pauses", connection -> {
+            Map<String, List<Pause>> pauses = new LinkedHashMap<>();
+            for (WorkTable table : WorkTable.values()) {
+                List<String> ofTable = channels.stream()
+                        .filter(channel -> WorkTable.of(channel) == table)
+                        .toList();
+                if (!ofTable.isEmpty()) {
+                    pauses.putAll(list(connection, source.tables(), ofTable, limit));
+                }
+            }
+            pauses.values().removeIf(List::isEmpty);
+            return pauses;
+        });
     }
 
     /** Returns the channels that have pauses, with the commands first. Not all of them need be configured. */
@@ -91,20 +109,28 @@ public final class PauseAdmin {
 
     /** Returns all pauses, sorted by name. */
     public List<Pause> list() {
-        return list(new OperatorDatabase(source), "");
+        return new OperatorDatabase(source)
+                .call("listing pauses", connection -> list(connection, tables, List.of(subscription), ""))
+                .getOrDefault(subscription, List.of());
     }
 
-    /** Like {@link #list()}, on the console's connection. Counts at most {@code maxRows} for each pause. */
-    public List<Pause> listForConsole(OperatorDatabase reader, int maxRows) {
-        // The order makes the planner use the index. With only a limit, it may scan the table for a rare name.
-        return list(reader, " ORDER BY hold, place LIMIT " + maxRows);
-    }
-
-    private List<Pause> list(OperatorDatabase reader, String limit) {
+    /** @param channels only {@code commands}, or only subscriptions */
+    private static Map<String, List<Pause>> list(
+            Connection connection, TableNames tables, List<String> channels, String limit) throws SQLException {
         NamedSql named = NamedSql.of(tables).with("limit", limit).with("limit_prefix", LimitConfig.HOLD_PREFIX);
-        String sql = named.with("rows", named.fill(isCommandChannel() ? PAUSED_COMMANDS : PAUSED_EVENTS))
+        String sql = named.with(
+                        "rows", named.fill(channels.contains(Topics.COMMANDS) ? PAUSED_COMMANDS : PAUSED_EVENTS))
                 .fill(LIST);
-        return reader.list("listing pauses", sql, PauseAdmin::pause, subscription);
+        Map<String, List<Pause>> pauses = new LinkedHashMap<>();
+        channels.forEach(channel -> pauses.put(channel, new ArrayList<>()));
+        Sql.list(
+                        connection,
+                        sql,
+                        row -> Map.entry(row.getString("subscription"), pause(row)),
+                        Sql.array(connection, "text", channels, name -> name))
+                .forEach(each ->
+                        Objects.requireNonNull(pauses.get(each.getKey())).add(each.getValue()));
+        return pauses;
     }
 
     /**

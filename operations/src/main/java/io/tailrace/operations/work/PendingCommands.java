@@ -5,7 +5,9 @@ import io.tailrace.operations.OperatorDatabase;
 import io.tailrace.operations.RowState;
 import io.tailrace.operations.TypedText;
 import io.tailrace.operations.WorkTable;
+import io.tailrace.operations.work.CommandInfo.Status;
 import io.tailrace.postgres.Sql;
+import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -17,6 +19,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 
@@ -38,6 +41,9 @@ public final class PendingCommands {
 
     /** 8 MiB. */
     private static final int PAGES_PER_STATEMENT = 1_024;
+
+    /** 16 MiB. A larger table is not counted exactly for a {@link Survey}. */
+    private static final int SAMPLE_PAGES = 2_048;
 
     private static final String PAGES = "SELECT pg_relation_size(?::regclass) / current_setting('block_size')::bigint";
 
@@ -113,15 +119,45 @@ public final class PendingCommands {
         return count(tenant, "{PENDING,DEAD,COMPLETED}");
     }
 
+    /**
+     * The pending commands by name, and the counts of all commands.
+     *
+     * @param estimated the statuses whose counts come from a sample of the table
+     */
+    public record Survey(Scan<NameCounts> names, CommandCounts counts, Set<Status> estimated) {}
+
+    /** Scans the table once for the commands that may need an operator, and counts the others in a sample. */
+    public Survey survey() {
+        Scan<NameCounts> ranges = ranges(Optional.empty(), "{PENDING,DEAD}");
+        CommandCounts found =
+                ranges.items().stream().map(NameCounts::counts).reduce(CommandCounts.NONE, CommandCounts::plus);
+        List<NameCounts> pending = ranges.items().stream()
+                .filter(range -> range.counts().count(Status.PENDING) > 0)
+                .toList();
+        Scan<NameCounts> names = byName(new Scan<>(pending, ranges.isComplete(), ranges.duration()));
+        return database.call("counting commands", connection -> {
+            double share = Math.min(1, (double) SAMPLE_PAGES / Math.max(1, pages(connection)));
+            CommandCounts sample = CommandAdmin.count(connection, source.tables(), Optional.empty(), share);
+            if (share == 1) {
+                return new Survey(names, sample, Set.of());
+            }
+            return names.isComplete()
+                    ? new Survey(names, found.plus(sample.ended()), Set.of(Status.COMPLETED, Status.CANCELLED))
+                    : new Survey(names, sample.atLeast(found), Set.of(Status.values()));
+        });
+    }
+
     private Scan<NameCounts> count(Optional<String> tenant, String statuses) {
+        return byName(ranges(tenant, statuses));
+    }
+
+    /** Returns an item for each name and state in each range of pages. */
+    private Scan<NameCounts> ranges(Optional<String> tenant, String statuses) {
         int maxGroups = MAX_NAMES * RowState.values().length * 2 + 1;
-        Scan<NameCounts> ranges = scan(
-                COUNT,
-                PendingCommands::mapCounts,
-                statuses,
-                tenant.isEmpty(),
-                TypedText.spellingsForSql(tenant.orElse("")),
-                maxGroups);
+        return scan(COUNT, PendingCommands::mapCounts, statuses, tenant.isEmpty(), TypedText.spellingsForSql(tenant.orElse("")), maxGroups);
+    }
+
+    private static Scan<NameCounts> byName(Scan<NameCounts> ranges) {
         Map<String, NameCounts> names = new TreeMap<>();
         ranges.items().forEach(range -> names.merge(range.name(), range, NameCounts::plus));
         return new Scan<>(
@@ -183,7 +219,7 @@ public final class PendingCommands {
         return database.call("reading pending commands", connection -> {
             StateSql states = StateSql.read(connection, source.tables());
             String failedRuns = states.ofRunLog(WorkTable.COMMANDS, FAILED_RUNS);
-            long end = Sql.one(connection, PAGES, row -> row.getLong(1), table);
+            long end = pages(connection);
             long startNanos = System.nanoTime();
             List<T> found = new ArrayList<>();
             do {
@@ -194,6 +230,14 @@ public final class PendingCommands {
             } while (end > 0 && System.nanoTime() - startNanos < timeLimit.toNanos());
             return new Scan<>(found, end == 0, Duration.ofNanos(System.nanoTime() - startNanos));
         });
+    }
+
+    private long pages(Connection connection) throws SQLException {
+        return Sql.one(
+                connection,
+                PAGES,
+                row -> row.getLong(1),
+                source.tables().qualified(source.tables().internalCommand()));
     }
 
     private static NameCounts mapCounts(ResultSet row) throws SQLException {

@@ -12,6 +12,7 @@ import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -28,7 +29,8 @@ class KafkaWatchTest {
         MutableClock clock = MutableClock.at(Instant.EPOCH);
         try (KafkaWatch watch = new KafkaWatch(config, clock);
                 var producer = KafkaClients.producer(ClientSettings.producer(config.kafka()))) {
-            Supplier<Integer> reads = watch.onChange(topic, new AtomicInteger()::incrementAndGet, count -> count < 3);
+            Supplier<Integer> reads =
+                    watch.onChange(List.of(topic), new AtomicInteger()::incrementAndGet, count -> count < 3);
             assertThat(reads.get()).isEqualTo(1);
             assertThat(reads.get()).isEqualTo(1);
 
@@ -41,7 +43,7 @@ class KafkaWatchTest {
             assertThat(reads.get()).as("not reusable").isEqualTo(4);
 
             Supplier<Integer> missing =
-                    watch.onChange(topic + ".missing", new AtomicInteger()::incrementAndGet, any -> true);
+                    watch.onChange(List.of(topic + ".missing"), new AtomicInteger()::incrementAndGet, any -> true);
             assertThat(missing.get()).isEqualTo(1);
             assertThat(missing.get()).isEqualTo(2);
         }

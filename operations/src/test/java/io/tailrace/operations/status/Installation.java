@@ -4,7 +4,7 @@ import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.operations.OperatorDatabase;
-import io.tailrace.operations.deadletter.DeadLetterCatalog;
+import io.tailrace.operations.deadletter.DeadLetterSummary;
 import io.tailrace.operations.history.History;
 import io.tailrace.operations.progress.BacklogFront;
 import io.tailrace.operations.progress.KafkaProgress;
@@ -37,6 +37,7 @@ final class Installation implements Readings {
     boolean isSlotActive = true;
     boolean isScanComplete = true;
     List<WaitingKey> keys = List.of();
+    Map<String, DeadLetterSummary> deadLetters = Map.of();
     int verifiedPercent = 100;
     List<PauseAdmin.Pause> pauses = List.of();
     List<ScheduleInfo> schedules = List.of();
@@ -85,8 +86,8 @@ final class Installation implements Readings {
     }
 
     @Override
-    public Reading<List<DeadLetterCatalog.Group>> deadLetters(String channel) {
-        return read("deadLetters", List.of());
+    public Reading<DeadLetterSummary> deadLetters(String channel) {
+        return read("deadLetters", deadLetters.getOrDefault(channel, DeadLetterSummary.NONE));
     }
 
     @Override

@@ -8,8 +8,10 @@ import io.tailrace.contract.header.Received;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.operations.deadletter.DeadLetter;
 import io.tailrace.operations.deadletter.DeadLetterCatalog.Group;
+import io.tailrace.operations.deadletter.DeadLetterSummary;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 class RowConcernsTest {
@@ -34,7 +36,7 @@ class RowConcernsTest {
     }
 
     private static Concern concern(Group... groups) {
-        return RowConcerns.ofDeadLetters("events", List.of(groups)).get(0);
+        return RowConcerns.ofDeadLetters(Map.of("events", new DeadLetterSummary( List.of(groups), 0, true))).get(0);
     }
 
     private static Group group(String name) {

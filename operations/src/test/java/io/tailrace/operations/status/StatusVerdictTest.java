@@ -6,10 +6,15 @@ import io.tailrace.broker.history.RowWatch;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.config.WebhookConfig;
+import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.PauseKind;
 import io.tailrace.operations.DeadLetterFixture;
 import io.tailrace.operations.RowState;
+import io.tailrace.operations.deadletter.DeadLetter;
+import io.tailrace.operations.deadletter.DeadLetterCatalog;
+import io.tailrace.operations.deadletter.DeadLetterSummary;
 import io.tailrace.operations.progress.BacklogFront;
 import io.tailrace.operations.schedule.ScheduleInfo;
 import io.tailrace.operations.trace.RowProgress;
@@ -142,6 +147,32 @@ class StatusVerdictTest {
 
         shop.members = 0;
         assertThat(verdict().headline().kind()).isEqualTo(Concern.Kind.PART_DOWN);
+    }
+
+    @Test
+    void oldDeadLettersRankBelowWhatFailsNow() {
+        shop.keys = List.of(key("c", RowState.RETRYING, ""));
+        shop.deadLetters = Map.of(Topics.COMMANDS, deadLetters(50_000, 2, true));
+        assertThat(titles()).containsExactly("Key c is blocked by retries", "50,000 dead letters in commands");
+
+        shop.deadLetters = Map.of(Topics.COMMANDS, deadLetters(50_000, 400, true));
+        assertThat(titles()).containsExactly("50,000 dead letters in commands", "Key c is blocked by retries");
+    }
+
+    @Test
+    void deadLettersThatWereReadInPartAreALowerBoundAndNeverAllIsWell() {
+        shop.deadLetters = Map.of(Topics.COMMANDS, deadLetters(10_000, 0, false));
+        assertThat(titles()).containsExactly("At least 10,000 dead letters in commands");
+        assertThat(verdict().headline().details().get(0).text()).startsWith("At least 10,000 × ");
+
+        shop.deadLetters = Map.of(Topics.COMMANDS, new DeadLetterSummary(List.of(), 0, false));
+        assertThat(titles()).containsExactly("No problem was found, but not everything was checked");
+    }
+
+    private static DeadLetterSummary deadLetters(int count, int recent, boolean isComplete) {
+        var letter = new DeadLetter(Topics.COMMANDS, "id", Headers.builder().build(), Bytes.utf8(""), 0, 0, 0, "id", 0);
+        return new DeadLetterSummary(
+                List.of(new DeadLetterCatalog.Group(letter, count, NOW, NOW, List.of())), recent, isComplete);
     }
 
     private static PauseAdmin.Pause pause(String name, PauseKind kind, int rows) {

@@ -9,6 +9,7 @@ import io.tailrace.contract.redact.SecretPaths;
 import io.tailrace.operations.DeadLetterFixture;
 import io.tailrace.operations.TableFixture;
 import io.tailrace.operations.deadletter.DeadLetterFilter;
+import io.tailrace.operations.deadletter.DeadLetterSummary;
 import io.tailrace.operations.replay.DeadLetterAdmin;
 import io.tailrace.operations.replay.Replay;
 import io.tailrace.operations.replay.Replay.Outcome;
@@ -231,7 +232,8 @@ class CommandAdminTest {
                 .get()
                 .satisfies(slot -> assertThat(slot.walStatus()).isEqualTo("reserved"));
         assertThat(source.position().value()).contains(Optional.empty());
-        assertThat(source.commands().value()).contains(commands.count(Optional.empty()));
+        assertThat(source.commands().value().map(PendingCommands.Survey::counts))
+                .contains(commands.count(Optional.empty()));
         assertThat(deadEvents(status)).contains(Map.of("no-route", 3L));
 
         TailraceConfig unreachable =
@@ -244,7 +246,7 @@ class CommandAdminTest {
     private static Optional<Map<String, Long>> deadEvents(StatusCollector.StatusReport report) {
         return Optional.ofNullable(report.deadLetters().get(Topics.EVENTS))
                 .flatMap(Reading::value)
-                .map(StatusCollector.DeadLetters::byReason);
+                .map(DeadLetterSummary::byReason);
     }
 
     private String counts(String name) {
@@ -252,8 +254,7 @@ class CommandAdminTest {
     }
 
     private List<UUID> list(Optional<Status> status, Optional<String> key) {
-        return new CommandList(status, Optional.empty(), key, Optional.empty(), 10).read(config, Clock.systemUTC()).stream()
-                .map(CommandInfo::id)
-                .toList();
+        return new CommandList(status, Optional.empty(), key, Optional.empty(), 10)
+                .read(config, Clock.systemUTC()).stream().map(CommandInfo::id).toList();
     }
 }

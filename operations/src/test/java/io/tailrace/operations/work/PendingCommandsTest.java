@@ -6,14 +6,17 @@ import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.operations.OperatorDatabase;
 import io.tailrace.operations.RowState;
 import io.tailrace.operations.TableFixture;
+import io.tailrace.operations.work.CommandInfo.Status;
 import io.tailrace.operations.work.PendingCommands.Pending;
 import io.tailrace.postgres.Sql;
+import io.tailrace.testkit.ReadCounts;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import java.sql.Connection;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -85,6 +88,35 @@ class PendingCommandsTest {
         assertThat(timeout).isEqualTo("2s");
     }
 
+    @Test
+    void surveyOfALargeTableMarksWhatItEstimates(Stack stack) throws Exception {
+        SourceConfig source = TableFixture.on(stack).config.source();
+        // Five rows fill a page.
+        String insert = """
+                INSERT INTO tailrace.internal_command (command_name, status, last_error)
+                SELECT 'mail', '%s', repeat('x', 1400) FROM generate_series(1, %s)""";
+        stack.execute(insert.formatted("PENDING", 3), insert.formatted("DEAD", 2), insert.formatted("COMPLETED", 100));
+        PendingCommands commands = new PendingCommands(source, Duration.ofMinutes(1));
+        assertThat(commands.survey().estimated()).isEmpty();
+        assertThat(commands.survey().counts()).isEqualTo(new CommandAdmin(source).count(Optional.empty()));
+
+        stack.execute(insert.formatted("COMPLETED", 39_900));
+        PendingCommands.Survey whole = commands.survey();
+        assertThat(whole.estimated()).containsExactlyInAnyOrder(Status.COMPLETED, Status.CANCELLED);
+        assertThat(whole.counts().count(Status.PENDING)).isEqualTo(3);
+        assertThat(whole.counts().count(Status.DEAD)).isEqualTo(2);
+        assertThat(whole.counts().count(Status.COMPLETED)).isBetween(36_000L, 44_000L);
+
+        stack.execute(insert.formatted("PENDING", 1));
+        long reads = ReadCounts.during(stack, "tailrace.internal_command", () -> {
+            PendingCommands.Survey cut = new PendingCommands(source, Duration.ZERO).survey();
+            assertThat(cut.names().isComplete()).isFalse();
+            assertThat(cut.estimated()).containsExactlyInAnyOrder(Status.values());
+            assertThat(cut.counts().count(Status.PENDING)).isPositive();
+        });
+        assertThat(reads).isLessThan(20_000);
+    }
+
     private static List<Long> pendingDeadAndCompleted(PendingCommands.NameCounts name) {
         return Stream.of(CommandInfo.Status.PENDING, CommandInfo.Status.DEAD, CommandInfo.Status.COMPLETED)
                 .map(name.counts()::count)
@@ -114,7 +146,8 @@ class PendingCommandsTest {
                 .isFalse();
         PauseAdmin pauses = new PauseAdmin(source);
         pauses.pause("mail", "ops", "");
-        assertThat(pauses.listForConsole(OperatorDatabase.forConsole(source), 10_001)
+        assertThat(PauseAdmin.byChannel(source, List.of("commands"), OperatorDatabase.forConsole(source), OptionalInt.of(10_001))
+                        .getOrDefault("commands", List.of())
                         .get(0)
                         .rows())
                 .isEqualTo(10_001);

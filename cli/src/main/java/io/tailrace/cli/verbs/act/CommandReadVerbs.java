@@ -196,8 +196,8 @@ public final class CommandReadVerbs {
                 names = "--limit",
                 paramLabel = "<n>",
                 defaultValue = DEFAULT_LIMIT,
-                description = "Maximum number of rows (default: " + DEFAULT_LIMIT + ", at most "
-                        + CommandList.MAX_SIZE + ").")
+                description = "Maximum number of rows (default: " + DEFAULT_LIMIT + ", at most " + CommandList.MAX_SIZE
+                        + ").")
         private int limit;
 
         @Mixin

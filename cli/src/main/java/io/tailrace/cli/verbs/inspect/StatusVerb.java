@@ -3,6 +3,7 @@ package io.tailrace.cli.verbs.inspect;
 import io.tailrace.broker.client.ClientSettings;
 import io.tailrace.broker.client.ReplicationCheck;
 import io.tailrace.broker.client.ReplicationCheck.TooFewBrokers;
+import io.tailrace.broker.client.SharedKafka;
 import io.tailrace.broker.topic.TopicDefaults;
 import io.tailrace.cli.options.MultiSourceOption;
 import io.tailrace.cli.options.ServerProbe;
@@ -19,7 +20,7 @@ import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.engine.EngineOperations;
 import io.tailrace.operations.Discovery;
 import io.tailrace.operations.RowState;
-import io.tailrace.operations.replay.StoppedKeys;
+import io.tailrace.operations.deadletter.DeadLetterSummary;
 import io.tailrace.operations.status.Amounts;
 import io.tailrace.operations.status.DirectReadings;
 import io.tailrace.operations.status.Reading;
@@ -28,6 +29,7 @@ import io.tailrace.operations.status.StatusCollector;
 import io.tailrace.operations.status.StatusVerdict;
 import io.tailrace.operations.work.CommandCounts;
 import io.tailrace.operations.work.CommandInfo.Status;
+import io.tailrace.operations.work.PendingCommands;
 import io.tailrace.postgres.DataOrigin;
 import java.sql.SQLException;
 import java.time.Clock;
@@ -70,8 +72,15 @@ public final class StatusVerb extends Verb.WithOutput {
     private final Map<String, String> shortErrors = new HashMap<>();
 
     @Override
+    @SuppressWarnings("try") // The reads find the shared clients by their settings.
     public Integer call() {
         TailraceConfig file = config.read();
+        try (var unused = SharedKafka.hold(ClientSettings.withPatience(file.kafka()))) {
+            return check(file);
+        }
+    }
+
+    private int check(TailraceConfig file) {
         Optional<String> unreachable = probe(ServerProbe.KAFKA, file, "Kafka");
         Optional<TooFewBrokers> tooFew = unreachable.isEmpty() ? ReplicationCheck.find(file.kafka()) : Optional.empty();
         // Each read of a consumer group would wait for its timeout.
@@ -207,20 +216,22 @@ public final class StatusVerb extends Verb.WithOutput {
                     .forEach(lag -> row.with(lag.reader() + " " + lag.topic(), formatLag(lag.maxRecords())));
         }
         whyLettersUnknown(report).ifPresent(why -> row.with("dead letters", "unknown: " + why));
-        deadLetters(report)
-                .forEach((channel, reasons) -> row.with(
-                        "dead " + channel,
-                        reasons.isEmpty()
-                                ? "0"
-                                : reasons.entrySet().stream()
-                                        .map(reason -> Amounts.number(reason.getValue()) + " " + reason.getKey())
-                                        .collect(Collectors.joining(", "))));
+        report.deadLetters()
+                .forEach((channel, read) ->
+                        read.value().ifPresent(all -> row.with("dead " + channel, formatLetters(all))));
         row.with(
                 "stopped keys",
                 whyStoppedKeysUnknown(report)
                         .map("unknown: "::concat)
-                        .orElse(Amounts.number(report.stoppedKeyCount())));
+                        .orElse(Amounts.number(report.stoppedKeys().count())));
         return row;
+    }
+
+    private static String formatLetters(DeadLetterSummary letters) {
+        String reasons = letters.byReason().entrySet().stream()
+                .map(reason -> Amounts.number(reason.getValue()) + " " + reason.getKey())
+                .collect(Collectors.joining(", "));
+        return (letters.isComplete() ? "" : "at least ") + (reasons.isEmpty() ? "0" : reasons);
     }
 
     private static Map<String, Map<String, Long>> deadLetters(StatusCollector.StatusReport report) {
@@ -244,10 +255,9 @@ public final class StatusVerb extends Verb.WithOutput {
         if (whyLettersUnknown(report).isPresent()) {
             return Optional.of("the dead letters could not be read");
         }
-        return report.stoppedKeys().stream()
-                .filter(read -> read.value().filter(StoppedKeys::isComplete).isEmpty())
-                .map(read -> whyUnknown(read).orElse(report.stoppedKeyCount() + " or more, the check was incomplete"))
-                .findFirst();
+        return Optional.of(report.stoppedKeys())
+                .filter(keys -> !keys.isComplete())
+                .map(keys -> keys.count() + " or more, the check was incomplete");
     }
 
     /** Returns why each JSON field of a source could not be read. */
@@ -310,8 +320,17 @@ public final class StatusVerb extends Verb.WithOutput {
     }
 
     /** Returns a text such as "5 pending (3 due, 2 retrying), 150 completed, 0 dead, 0 cancelled". */
-    private static String formatCounts(CommandCounts counts) {
-        Function<RowState, String> format = state -> Amounts.number(counts.count(state)) + " " + state.text();
+    private static String formatCounts(PendingCommands.Survey survey) {
+        CommandCounts counts = survey.counts();
+        Function<RowState, String> format = state -> {
+            Status status = switch (state) {
+                case COMPLETED -> Status.COMPLETED;
+                case CANCELLED -> Status.CANCELLED;
+                case DEAD, STOPPED -> Status.DEAD;
+                default -> Status.PENDING;
+            };
+            return Amounts.number(counts.count(state), survey.estimated().contains(status)) + " " + state.text();
+        };
         String pending = RowState.PENDING.stream()
                 .filter(state -> counts.count(state) > 0)
                 .map(format)
@@ -322,7 +341,8 @@ public final class StatusVerb extends Verb.WithOutput {
                 .collect(Collectors.joining(", "));
         return "%s pending%s, %s"
                 .formatted(
-                        Amounts.number(counts.count(Status.PENDING)),
+                        Amounts.number(
+                                counts.count(Status.PENDING), survey.estimated().contains(Status.PENDING)),
                         pending.isEmpty() ? "" : " (" + pending + ")",
                         finished);
     }
@@ -364,7 +384,16 @@ public final class StatusVerb extends Verb.WithOutput {
                 .toList();
         json.with("lags", lags);
         json.with("deadLetters", deadLetters(report));
-        json.with("haltedKeys", report.stoppedKeyCount());
+        json.with(
+                "deadLettersAtLeast",
+                report.deadLetters().entrySet().stream()
+                        .filter(channel -> channel.getValue()
+                                .value()
+                                .filter(all -> !all.isComplete())
+                                .isPresent())
+                        .map(Map.Entry::getKey)
+                        .toList());
+        json.with("haltedKeys", report.stoppedKeys().count());
         json.with("unknown", unknown);
         return json;
     }
@@ -391,15 +420,20 @@ public final class StatusVerb extends Verb.WithOutput {
                                 .with("lagBytes", report.positionLagBytes())
                                 .with("record", position.json())));
         Map<String, Object> commands = new LinkedHashMap<>();
-        report.commands().value().ifPresent(counts -> {
+        report.commands().value().ifPresent(survey -> {
+            CommandCounts counts = survey.counts();
             Stream.of(Status.values()).forEach(status -> commands.put(status.text(), counts.count(status)));
             commands.put("states", CommandReadVerbs.byState(counts));
+            commands.put(
+                    "estimated",
+                    survey.estimated().stream().sorted().map(Status::text).toList());
         });
         // Scripts rely on a number. If it is not known, "unknown" has an entry for the commands.
         commands.put(
                 "due",
                 report.commands()
                         .value()
+                        .map(PendingCommands.Survey::counts)
                         .map(counts -> counts.ready() + counts.count(RowState.RUNNING))
                         .orElse(0L));
         json.with("commands", commands);

@@ -10,6 +10,7 @@ import io.tailrace.operations.Discovery;
 import io.tailrace.operations.OperationFailedException;
 import io.tailrace.operations.OperatorDatabase;
 import io.tailrace.operations.deadletter.DeadLetterCatalog;
+import io.tailrace.operations.deadletter.DeadLetterSurvey;
 import io.tailrace.operations.progress.KafkaWatch;
 import io.tailrace.operations.replay.DeadLetterAdmin;
 import io.tailrace.operations.work.PendingCommands.Scan;
@@ -145,6 +146,18 @@ public final class Backend implements AutoCloseable {
                 () -> deadLetters.catalog(channel));
     }
 
+    /** The counts of the dead letters in all channels of a configuration. Unlike {@link #letters}, they need no index. */
+    public Snapshot<DeadLetterSurvey> letterCounts(TailraceConfig config) {
+        return fromKafka(
+                List.of("letter counts", config.channels()),
+                watch.onChange(
+                        config.channels().stream()
+                                .map(config.topicNames()::deadLetters)
+                                .toList(),
+                        () -> DeadLetterSurvey.read(config, clock),
+                        survey -> !survey.hasFailures()));
+    }
+
     /** @param key names the read and all its arguments; equal keys share a snapshot */
     public <T> Snapshot<T> fromDatabase(SourceConfig source, List<?> key, Supplier<T> read) {
         return snapshot(
@@ -161,7 +174,7 @@ public final class Backend implements AutoCloseable {
 
     /** Like {@link #fromKafka}, for a result that changes only when the topic has a new record. */
     public <T> Snapshot<T> fromTopic(String topic, List<?> key, Supplier<T> read) {
-        return fromKafka(key, watch.onChange(topic, read, any -> true));
+        return fromKafka(key, watch.onChange(List.of(topic), read, any -> true));
     }
 
     /** @param key names the read and all its arguments; equal keys share a snapshot */

@@ -7,8 +7,7 @@ import io.tailrace.contract.Deadline;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.operations.OperatorDatabase;
-import io.tailrace.operations.deadletter.DeadLetterCatalog;
-import io.tailrace.operations.deadletter.DeadLetterFilter;
+import io.tailrace.operations.deadletter.DeadLetterSummary;
 import io.tailrace.operations.history.History;
 import io.tailrace.operations.inbound.InboundTopic;
 import io.tailrace.operations.progress.IdleSubscription;
@@ -67,8 +66,8 @@ record CachedReadings(TailraceConfig config, Backend backend, RowPages rows, Vis
     }
 
     @Override
-    public Reading<List<DeadLetterCatalog.Group>> deadLetters(String channel) {
-        return current(backend.letters(channel)).map(all -> all.groups(DeadLetterFilter.ALL));
+    public Reading<DeadLetterSummary> deadLetters(String channel) {
+        return current(backend.letterCounts(config)).attempt(all -> all.of(channel));
     }
 
     @Override

@@ -40,6 +40,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.Set;
 
 /**
@@ -104,12 +105,12 @@ public final class NamesPage {
         return backend.fromDatabase(
                 source,
                 List.of("pauses"),
-                () -> PauseAdmin.pausedChannels(source, backend.database(source)).stream()
-                        .flatMap(
-                                channel -> PauseAdmin.ofEvents(source, channel)
-                                        .listForConsole(backend.database(source), Ui.MAX_COUNT + 1)
-                                        .stream()
-                                        .map(pause -> new PausedName(channel, pause)))
+                () -> PauseAdmin.byChannel(
+                                source, PauseAdmin.pausedChannels(source, backend.database(source)), backend.database(source), OptionalInt.of(Ui.MAX_COUNT + 1))
+                        .entrySet()
+                        .stream()
+                        .flatMap(channel ->
+                                channel.getValue().stream().map(pause -> new PausedName(channel.getKey(), pause)))
                         .toList());
     }
 

@@ -119,7 +119,7 @@ public final class ReplayPages {
         // A running job counts as interrupted when it writes nothing.
         Supplier<List<ReplayJob>> read = backend.watch()
                 .onChange(
-                        backend.config().topicNames().operations(),
+                        List.of(backend.config().topicNames().operations()),
                         jobs::list,
                         all -> all.stream().noneMatch(job -> job.state() == ReplayJob.State.RUNNING));
         Snapshot<List<ReplayJob>> snapshot = backend.fromKafka(List.of("replays"), PROGRESS, read);

@@ -12,8 +12,9 @@ import io.tailrace.console.web.Ui;
 import io.tailrace.console.web.Ui.Tone;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.operations.RowState;
-import io.tailrace.operations.deadletter.DeadLetterCatalog.Group;
+import io.tailrace.operations.deadletter.DeadLetterSummary;
 import io.tailrace.operations.status.Reading;
+import io.tailrace.operations.status.StoppedKeyCount;
 import io.tailrace.operations.trace.WaitingKey;
 import io.tailrace.operations.work.PendingCommands.NameCounts;
 import io.tailrace.operations.work.PendingCommands.Scan;
@@ -34,7 +35,7 @@ final class StateCounts {
                         Stream.of(readings.eventKeys()),
                         config.sources().stream().map(readings::tableKeys))
                 .toList();
-        List<Reading<List<Group>>> letters =
+        List<Reading<DeadLetterSummary>> letters =
                 config.channels().stream().map(readings::deadLetters).toList();
         Stream<DomContent> pending = RowState.PENDING.stream()
                 .map(state -> tile(
@@ -42,9 +43,7 @@ final class StateCounts {
                         Total.of(commands, scan -> Total.ofCommands(scan, List.of(state))),
                         RowDetails.tone(state),
                         Ui.address("commands", Map.of("state", state.text()))));
-        Total dead = Total.of(
-                letters,
-                groups -> Total.exact(groups.stream().mapToLong(Group::count).sum()));
+        Total dead = Total.of(letters, Total::ofDeadLetters);
         return div(
                         section(h2("Pending commands"), div().with(pending)),
                         section(
@@ -56,11 +55,8 @@ final class StateCounts {
     }
 
     private static Total stopped(WaitingKey.Listing listing) {
-        return new Total(
-                listing.keys().stream()
-                        .filter(key -> key.head().progress().state() == RowState.STOPPED)
-                        .count(),
-                listing.gaps().isEmpty());
+        StoppedKeyCount keys = StoppedKeyCount.of(listing);
+        return new Total(keys.count(), keys.isComplete());
     }
 
     private static DomContent tile(String state, Total total, Tone tone, String address) {

@@ -7,7 +7,9 @@ import io.tailrace.console.web.Ui.Tone;
 import io.tailrace.console.web.Visit;
 import io.tailrace.contract.Deadline;
 import io.tailrace.contract.config.SourceConfig;
+import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.operations.RowState;
+import io.tailrace.operations.deadletter.DeadLetterSurvey;
 import io.tailrace.operations.status.Reading;
 import java.time.Duration;
 import java.util.List;
@@ -31,11 +33,17 @@ public record TabCounts(Backend backend, RowPages rows, Visit visit) {
     }
 
     private Count deadLetters() {
+        TailraceConfig config = backend.config();
+        Function<DeadLetterSurvey, Total> total = survey -> Total.of(
+                config.channels().stream()
+                        .map(channel -> Reading.of(survey).attempt(all -> all.of(channel)))
+                        .toList(),
+                Total::ofDeadLetters);
         return count(
                 "dead letters",
-                backend.config().channels().stream().map(backend::letters),
-                letters -> Total.exact(letters.size()),
-                letters -> letters.isEmpty() ? Tone.MUTED : Tone.BAD);
+                Stream.of(backend.letterCounts(config)),
+                total,
+                survey -> total.apply(survey).value() == 0 ? Tone.MUTED : Tone.BAD);
     }
 
     private Count schedules() {

@@ -2,6 +2,7 @@ package io.tailrace.console.pages;
 
 import io.tailrace.console.web.Ui;
 import io.tailrace.operations.RowState;
+import io.tailrace.operations.deadletter.DeadLetterSummary;
 import io.tailrace.operations.status.Reading;
 import io.tailrace.operations.work.PendingCommands.NameCounts;
 import io.tailrace.operations.work.PendingCommands.Scan;
@@ -33,6 +34,10 @@ record Total(long value, boolean isExact) {
                         .flatMapToLong(name -> states.stream().mapToLong(name.counts()::count))
                         .sum(),
                 scan.isComplete());
+    }
+
+    static Total ofDeadLetters(DeadLetterSummary letters) {
+        return new Total(letters.count(), letters.isComplete());
     }
 
     boolean isUnknown() {

@@ -80,7 +80,7 @@ class CorruptValuesTest {
         kafka.write(List.of(new ProducerRecord<>(changelog, TRUNCATED, TRUNCATED)));
         kafka.addEvent(0, "k");
         List<DeadLetter> letters = new DeadLetterAdmin(config).list(Topics.EVENTS, DeadLetterFilter.ALL);
-        assertThatThrownBy(() -> new StoppedKeyFinder(config).findInLanes(letters))
+        assertThatThrownBy(() -> new StoppedKeyFinder(config).find(letters))
                 .isInstanceOf(OperationFailedException.class)
                 .hasMessageContainingAll(changelog + "-0@0", "Keep the routers' state directories");
     }

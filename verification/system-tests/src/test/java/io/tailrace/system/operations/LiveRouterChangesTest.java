@@ -104,7 +104,8 @@ class LiveRouterChangesTest {
             assertThat(stoppedKeys).hasSize(2);
             assertThat(new StatusCollector(pipeline.config(), Clock.systemUTC())
                             .collect()
-                            .stoppedKeyCount())
+                            .stoppedKeys()
+                            .count())
                     .isEqualTo(2);
             assertThat(numbers(collector, "a")).containsExactly("1");
             assertThat(numbers(collector, "b")).containsExactly("1");

@@ -150,7 +150,8 @@ class StoppedKeysPipelineTest {
         awaitStoppedKeys(billing, dead);
         assertThat(new StatusCollector(pipeline.config(), Clock.systemUTC())
                         .collect()
-                        .stoppedKeyCount())
+                        .stoppedKeys()
+                        .count())
                 .isGreaterThanOrEqualTo(KEYS.size());
 
         app.switchOn("events");
