@@ -19,6 +19,7 @@ import io.tailrace.contract.record.Bytes;
 import io.tailrace.postgres.format.PositionJson;
 import java.time.Clock;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -33,9 +34,11 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.LongStream;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.ConsumerGroupDescription;
 import org.apache.kafka.clients.admin.MemberDescription;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.GroupIdNotFoundException;
 
@@ -132,17 +135,18 @@ public record KafkaProgress(
             Set<TopicPartition> raw = partitions(topics.rawEvents(), topics.rawCommands());
             Map<String, Group> groups = new HashMap<>();
             String router = config.namespace().routerApplicationId();
-            groups.put(router, group(router, raw));
+            Map<String, KafkaFuture<ConsumerGroupDescription>> described = describeGroups();
+            groups.put(router, group(described, router, raw));
             for (TailraceConfig source : config.eachSource()) {
                 // With several sources, the records in the commands topic may all belong to another one.
                 Set<TopicPartition> commands = config.sources().size() == 1 ? partitions(topics.commands()) : Set.of();
-                groups.put(groupOf(source, Topics.COMMANDS), group(groupOf(source, Topics.COMMANDS), commands));
+                groups.put(groupOf(source, Topics.COMMANDS), group(described, groupOf(source, Topics.COMMANDS), commands));
                 Map<String, Enrollment> enrolled =
                         config.subscriptions().isEmpty() ? Map.of() : UnreadEvents.enrollments(source);
                 config.subscriptions()
                         .forEach(each -> groups.put(
                                 groupOf(source, each.name()),
-                                subscription(source, each, Optional.ofNullable(enrolled.get(each.name())))));
+                                subscription(members(described, groupOf(source, each.name())), source, each, Optional.ofNullable(enrolled.get(each.name())))));
             }
             Map<String, String> positions = new HashMap<>();
             return new KafkaProgress(captureAges(positions), groups, positions);
@@ -183,21 +187,20 @@ public record KafkaProgress(
         }
 
         /** @param inputs partitions that count from their start if the group has no offset for them */
-        private Group group(String id, Set<TopicPartition> inputs) {
-            Collection<MemberDescription> members = members(id);
+        private Group group(Map<String, KafkaFuture<ConsumerGroupDescription>> described, String id, Set<TopicPartition> inputs) {
+            Collection<MemberDescription> members = members(described, id);
             GroupProgress progress =
                     GroupProgress.read(admin, id).only(isRead(members).or(inputs::contains));
             return group(members, progress, progress.including(inputs).backlog(scanner, limit()), any -> true);
         }
 
         private Group subscription(
-                TailraceConfig source, SubscriptionConfig subscription, Optional<Enrollment> enrollment) {
+                Collection<MemberDescription> members, TailraceConfig source, SubscriptionConfig subscription, Optional<Enrollment> enrollment) {
             String name = subscription.name();
-            Collection<MemberDescription> members = members(groupOf(source, name));
             UnreadEvents unread = enrollment
                     .map(each -> UnreadEvents.of(admin, source, name, each))
                     .orElseGet(() -> UnreadEvents.inDestinations(admin, source, name, subscription.events()));
-            Map<TopicPartition, PartitionBacklog> backlogs = new HashMap<>(unread.backlog(scanner, limit()));
+            Map<TopicPartition, PartitionBacklog> backlogs = new HashMap<>(unread.backlog(admin, scanner, limit()));
             if (enrollment.isEmpty()) {
                 backlogs.keySet().removeIf(isRead(members).negate());
             }
@@ -367,11 +370,18 @@ public record KafkaProgress(
             return ScanLimit.total(ClientSettings.callTimeout(config.kafka(), READ_TIMEOUT));
         }
 
-        private Collection<MemberDescription> members(String id) {
+        /** Asks for all groups at once, because the client waits 100 ms before it asks again in the classic protocol. */
+        private Map<String, KafkaFuture<ConsumerGroupDescription>> describeGroups() {
+            List<String> ids = new ArrayList<>(List.of(config.namespace().routerApplicationId()));
+            config.eachSource()
+                    .forEach(source -> executorChannels(source).forEach(channel -> ids.add(groupOf(source, channel))));
+            return admin.describeConsumerGroups(ids).describedGroups();
+        }
+
+        private static Collection<MemberDescription> members(
+                Map<String, KafkaFuture<ConsumerGroupDescription>> described, String id) {
             try {
-                var groups = AdminCalls.await(
-                        admin.describeConsumerGroups(List.of(id)).all());
-                return Objects.requireNonNull(groups.get(id)).members();
+                return AdminCalls.await(Objects.requireNonNull(described.get(id))).members();
             } catch (GroupIdNotFoundException e) {
                 return List.of();
             }

@@ -106,13 +106,16 @@ public final class KafkaWatch implements AutoCloseable {
             SubscriptionStartTable table = new SubscriptionStartTable(connection, source.tables());
             return table.isReadable() ? table.read() : List.of();
         });
-        List<String> idle = starts.stream()
+        List<String> names = starts.stream()
                 .map(SubscriptionStartTable.Start::subscription)
                 .distinct()
                 .filter(name -> !except.contains(name))
-                .filter(name -> call(admin ->
-                        AdminCalls.isKnownToBeIdle(admin, config.namespace().executorGroup(name, source.name()))))
                 .toList();
+        Function<String, String> group = name -> config.namespace().executorGroup(name, source.name());
+        Set<String> idleGroups = names.isEmpty()
+                ? Set.of()
+                : call(admin -> AdminCalls.knownToBeIdle(admin, names.stream().map(group).toList()));
+        List<String> idle = names.stream().filter(name -> idleGroups.contains(group.apply(name))).toList();
         return idle.isEmpty()
                 ? List.of()
                 : database.call(

@@ -26,8 +26,10 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Predicate;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
@@ -151,10 +153,11 @@ public final class UnreadEvents {
      *
      * @throws TimeoutException if the limit expires
      */
-    public Map<TopicPartition, PartitionBacklog> backlog(TopicScanner scanner, ScanLimit limit) {
+    public Map<TopicPartition, PartitionBacklog> backlog(Admin admin, TopicScanner scanner, ScanLimit limit) {
         record Found(long offset, long timestampMs, boolean isTaken) {}
-        Map<TopicPartition, Long> ends =
-                limit(scanner.endOffsets(progress.partitions().keySet()));
+        // A consumer would wait 100 ms for the metadata of each subscription's redelivery topic.
+        Map<TopicPartition, Long> ends = limit(AdminCalls.listOffsets(
+                admin, progress.partitions().keySet(), OffsetSpec.latest(), IsolationLevel.READ_COMMITTED));
         Map<TopicPartition, Found> found = new HashMap<>();
         Deadline search = Deadline.after(SEARCH_TIME);
         Predicate<TopicPartition> isDone = partition -> Optional.ofNullable(found.get(partition))

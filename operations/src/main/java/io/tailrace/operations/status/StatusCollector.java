@@ -289,7 +289,7 @@ public final class StatusCollector {
             String reader, UnreadEvents unread, Admin admin, TopicScanner scanner, ScanLimit limit) {
         Map<TopicPartition, Long> ends = unread.limit(
                 AdminCalls.listOffsets(admin, unread.progress().partitions().keySet(), OffsetSpec.latest()));
-        return lagByTopic(reader, unread.progress(), ends, () -> unread.backlog(scanner, limit));
+        return lagByTopic(reader, unread.progress(), ends, () -> unread.backlog(admin, scanner, limit));
     }
 
     /** @param ends the high watermarks, so that the records behind a hanging transaction show as lag */

@@ -13,8 +13,10 @@ import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.clients.admin.ConsumerGroupDescription;
 import org.apache.kafka.clients.admin.ListOffsetsOptions;
 import org.apache.kafka.clients.admin.MemberDescription;
 import org.apache.kafka.clients.admin.OffsetSpec;
@@ -122,9 +124,20 @@ public final class AdminCalls {
 
     /** Whether the consumer group has no member. False if ACLs hide the group. */
     public static boolean isKnownToBeIdle(Admin admin, String group) {
+        return knownToBeIdle(admin, List.of(group)).contains(group);
+    }
+
+    /** Returns those of the groups that {@link #isKnownToBeIdle} holds for, with one call. */
+    public static Set<String> knownToBeIdle(Admin admin, Collection<String> groups) {
+        return admin.describeConsumerGroups(groups).describedGroups().entrySet().stream()
+                .filter(group -> hasNoMember(group.getValue()))
+                .map(Map.Entry::getKey)
+                .collect(Collectors.toSet());
+    }
+
+    private static boolean hasNoMember(Future<ConsumerGroupDescription> group) {
         try {
-            return await(admin.describeConsumerGroups(List.of(group)).all()).values().stream()
-                    .allMatch(found -> found.members().isEmpty());
+            return await(group).members().isEmpty();
         } catch (GroupIdNotFoundException e) {
             return true;
         } catch (GroupAuthorizationException e) {
