@@ -94,6 +94,15 @@ class DeadLetterPagesTest {
     }
 
     @Test
+    void theTabCountsOnlyTheNewestOfManyDeadLetters(Stack stack) {
+        stack.createTopic("commands.dlq", 1);
+        write("events", 0, 12_000, n -> "failed");
+
+        await().atMost(Duration.ofMinutes(2))
+                .untilAsserted(() -> assertThat(request("").body()).containsPattern("dead letters: 10,\\d{3}\\+"));
+    }
+
+    @Test
     void discardsOnlyWhatWasConfirmedAndLogsIt(Stack stack) {
         List.of("operations", "events.retry").forEach(topic -> stack.createTopic(topic, 1));
         write("events", 0, 1, n -> "failed");
