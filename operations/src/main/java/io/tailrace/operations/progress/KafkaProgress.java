@@ -140,13 +140,18 @@ public record KafkaProgress(
             for (TailraceConfig source : config.eachSource()) {
                 // With several sources, the records in the commands topic may all belong to another one.
                 Set<TopicPartition> commands = config.sources().size() == 1 ? partitions(topics.commands()) : Set.of();
-                groups.put(groupOf(source, Topics.COMMANDS), group(described, groupOf(source, Topics.COMMANDS), commands));
+                groups.put(
+                        groupOf(source, Topics.COMMANDS), group(described, groupOf(source, Topics.COMMANDS), commands));
                 Map<String, Enrollment> enrolled =
                         config.subscriptions().isEmpty() ? Map.of() : UnreadEvents.enrollments(source);
                 config.subscriptions()
                         .forEach(each -> groups.put(
                                 groupOf(source, each.name()),
-                                subscription(members(described, groupOf(source, each.name())), source, each, Optional.ofNullable(enrolled.get(each.name())))));
+                                subscription(
+                                        members(described, groupOf(source, each.name())),
+                                        source,
+                                        each,
+                                        Optional.ofNullable(enrolled.get(each.name())))));
             }
             Map<String, String> positions = new HashMap<>();
             return new KafkaProgress(captureAges(positions), groups, positions);
@@ -187,7 +192,8 @@ public record KafkaProgress(
         }
 
         /** @param inputs partitions that count from their start if the group has no offset for them */
-        private Group group(Map<String, KafkaFuture<ConsumerGroupDescription>> described, String id, Set<TopicPartition> inputs) {
+        private Group group(
+                Map<String, KafkaFuture<ConsumerGroupDescription>> described, String id, Set<TopicPartition> inputs) {
             Collection<MemberDescription> members = members(described, id);
             GroupProgress progress =
                     GroupProgress.read(admin, id).only(isRead(members).or(inputs::contains));
@@ -195,7 +201,10 @@ public record KafkaProgress(
         }
 
         private Group subscription(
-                Collection<MemberDescription> members, TailraceConfig source, SubscriptionConfig subscription, Optional<Enrollment> enrollment) {
+                Collection<MemberDescription> members,
+                TailraceConfig source,
+                SubscriptionConfig subscription,
+                Optional<Enrollment> enrollment) {
             String name = subscription.name();
             UnreadEvents unread = enrollment
                     .map(each -> UnreadEvents.of(admin, source, name, each))
@@ -381,7 +390,8 @@ public record KafkaProgress(
         private static Collection<MemberDescription> members(
                 Map<String, KafkaFuture<ConsumerGroupDescription>> described, String id) {
             try {
-                return AdminCalls.await(Objects.requireNonNull(described.get(id))).members();
+                return AdminCalls.await(Objects.requireNonNull(described.get(id)))
+                        .members();
             } catch (GroupIdNotFoundException e) {
                 return List.of();
             }

@@ -114,8 +114,11 @@ public final class KafkaWatch implements AutoCloseable {
         Function<String, String> group = name -> config.namespace().executorGroup(name, source.name());
         Set<String> idleGroups = names.isEmpty()
                 ? Set.of()
-                : call(admin -> AdminCalls.knownToBeIdle(admin, names.stream().map(group).toList()));
-        List<String> idle = names.stream().filter(name -> idleGroups.contains(group.apply(name))).toList();
+                : call(admin -> AdminCalls.knownToBeIdle(
+                        admin, names.stream().map(group).toList()));
+        List<String> idle = names.stream()
+                .filter(name -> idleGroups.contains(group.apply(name)))
+                .toList();
         return idle.isEmpty()
                 ? List.of()
                 : database.call(

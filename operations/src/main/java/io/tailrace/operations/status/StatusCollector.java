@@ -219,7 +219,9 @@ public final class StatusCollector {
         Reading<Optional<SlotState>> slot = Reading.attempt(problem, () -> slot(one, database));
         Reading<Optional<Position>> position = Reading.attempt(kafkaProblem, () -> position(one.slot()));
         Reading<Map<String, List<PauseAdmin.Pause>>> pauses = Reading.attempt(
-                problem, () -> new TreeMap<>(PauseAdmin.byChannel(source, KafkaProgress.executorChannels(one), database, OptionalInt.empty())));
+                problem,
+                () -> new TreeMap<>(PauseAdmin.byChannel(
+                        source, KafkaProgress.executorChannels(one), database, OptionalInt.empty())));
         return commands.thenApply(survey -> new SourceStatus(source.name(), slot, position, survey, pauses));
     }
 

@@ -57,7 +57,11 @@ final class WatchReadings implements StallReadings, AutoCloseable {
         return fromDatabase(
                 source,
                 List.of("pauses"),
-                database -> PauseAdmin.byChannel(source, KafkaProgress.executorChannels(config), database, OptionalInt.of(RowConcerns.MAX_PAUSED_ROWS + 1)));
+                database -> PauseAdmin.byChannel(
+                        source,
+                        KafkaProgress.executorChannels(config),
+                        database,
+                        OptionalInt.of(RowConcerns.MAX_PAUSED_ROWS + 1)));
     }
 
     @Override

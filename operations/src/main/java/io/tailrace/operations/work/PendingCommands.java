@@ -154,7 +154,13 @@ public final class PendingCommands {
     /** Returns an item for each name and state in each range of pages. */
     private Scan<NameCounts> ranges(Optional<String> tenant, String statuses) {
         int maxGroups = MAX_NAMES * RowState.values().length * 2 + 1;
-        return scan(COUNT, PendingCommands::mapCounts, statuses, tenant.isEmpty(), TypedText.spellingsForSql(tenant.orElse("")), maxGroups);
+        return scan(
+                COUNT,
+                PendingCommands::mapCounts,
+                statuses,
+                tenant.isEmpty(),
+                TypedText.spellingsForSql(tenant.orElse("")),
+                maxGroups);
     }
 
     private static Scan<NameCounts> byName(Scan<NameCounts> ranges) {

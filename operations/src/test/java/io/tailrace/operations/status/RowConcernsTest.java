@@ -36,7 +36,8 @@ class RowConcernsTest {
     }
 
     private static Concern concern(Group... groups) {
-        return RowConcerns.ofDeadLetters(Map.of("events", new DeadLetterSummary( List.of(groups), 0, true))).get(0);
+        return RowConcerns.ofDeadLetters(Map.of("events", new DeadLetterSummary(List.of(groups), 0, true)))
+                .get(0);
     }
 
     private static Group group(String name) {

@@ -146,7 +146,11 @@ class PendingCommandsTest {
                 .isFalse();
         PauseAdmin pauses = new PauseAdmin(source);
         pauses.pause("mail", "ops", "");
-        assertThat(PauseAdmin.byChannel(source, List.of("commands"), OperatorDatabase.forConsole(source), OptionalInt.of(10_001))
+        assertThat(PauseAdmin.byChannel(
+                                source,
+                                List.of("commands"),
+                                OperatorDatabase.forConsole(source),
+                                OptionalInt.of(10_001))
                         .getOrDefault("commands", List.of())
                         .get(0)
                         .rows())

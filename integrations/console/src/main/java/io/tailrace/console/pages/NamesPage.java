@@ -106,7 +106,10 @@ public final class NamesPage {
                 source,
                 List.of("pauses"),
                 () -> PauseAdmin.byChannel(
-                                source, PauseAdmin.pausedChannels(source, backend.database(source)), backend.database(source), OptionalInt.of(Ui.MAX_COUNT + 1))
+                                source,
+                                PauseAdmin.pausedChannels(source, backend.database(source)),
+                                backend.database(source),
+                                OptionalInt.of(Ui.MAX_COUNT + 1))
                         .entrySet()
                         .stream()
                         .flatMap(channel ->
