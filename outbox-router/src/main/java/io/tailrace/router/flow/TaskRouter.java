@@ -28,8 +28,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Processes the records and timer ticks of one Kafka Streams task, passing each record to the flow for its topic. Due
- * work runs first, so that a new row never overtakes a waiting one. Not thread-safe.
+ * Processes the records and timer ticks of one Kafka Streams task, passing each record to the flow for its topic. A
+ * record does not wait for the due work. A new row still never overtakes a waiting one of its key, because it queues
+ * behind that row, on the key's lane or in the {@link DueIndex}. Not thread-safe.
  */
 public final class TaskRouter {
 
@@ -38,15 +39,16 @@ public final class TaskRouter {
     /** Returned by {@link #nextDue()} when nothing is scheduled. */
     public static final long NOTHING_DUE = DueIndex.NOTHING_DUE;
 
-    /** The work that one record may trigger before the next is read; a fraction of a tick's budget. */
+    /** The rows of its lane that one record may dispatch before the next is read; a fraction of a tick's budget. */
     private static final int ROWS_PER_RECORD = 128;
+
+    /** A new row that may join a queue takes two rows from it, so that the queue shrinks however many arrive. */
+    private static final int ROWS_PER_NEW_ROW = 2;
 
     private static final long MILLIS_PER_RECORD = 5;
 
     /** A tick shares the thread with polls and commits. */
     private static final int ROWS_PER_TICK = 1_024;
-
-    private static final long MILLIS_PER_TICK = 15;
 
     /**
      * Plans the records of one topic.
@@ -101,14 +103,23 @@ public final class TaskRouter {
         RawRecord record = task.policies.redactor().withOwnPaths(consumed);
         TopicHandler handler = handlers.computeIfAbsent(record.topic(), this::replyHandler);
         advanceSourceClock(record);
-        WorkBudget budget = budget(ROWS_PER_RECORD, MILLIS_PER_RECORD);
-        fire(budget);
+        if (followsDueCommands(record)) {
+            fire(task.now(), budget(ROWS_PER_NEW_ROW, MILLIS_PER_RECORD));
+        }
+        boolean isNewEvent = record.topic().equals(topics.rawEvents());
+        WorkBudget budget = budget(isNewEvent ? ROWS_PER_NEW_ROW : ROWS_PER_RECORD, MILLIS_PER_RECORD);
         Plan plan = task.planOrReject(
                 record,
                 () -> handler.plan().apply(record),
                 bug -> handler.reject().apply(RecordDecoder.internalError(record, bug)));
         plan.execute(task.output, budget);
         afterProcessing();
+    }
+
+    /** Events, replies and commands without a key have no order with the commands that are due. */
+    private boolean followsDueCommands(RawRecord record) {
+        return record.topic().equals(topics.rawCommands())
+                && (record.has(HeaderName.CE_PARTITIONKEY) || Mark.is(record.headers()));
     }
 
     /** Serves every subscription that replies, even one that only other routers are configured with. */
@@ -178,14 +189,16 @@ public final class TaskRouter {
         return Math.min(task.dueIndex.nextAt(), task.stopChecks.nextAt(task.now()));
     }
 
-    /** Fires due timers and commands, within the budget of one tick. */
-    public void tick() {
+    /** Fires due timers and commands, within the budget of one tick. Returns whether that was enough for all. */
+    public boolean tick(long maxMillis) {
         beforeProcessing();
-        WorkBudget budget = budget(ROWS_PER_TICK, MILLIS_PER_TICK);
-        fire(budget);
+        long start = task.now();
+        WorkBudget budget = budget(ROWS_PER_TICK, maxMillis);
+        fire(start, budget);
         task.stopChecks.run(
                 task.now(), budget, stop -> commands.onStopCheckDue(stop).execute(task.output, budget));
         afterProcessing();
+        return nextDue() > start;
     }
 
     private void afterProcessing() {
@@ -218,8 +231,7 @@ public final class TaskRouter {
         subscriptions.start();
     }
 
-    private void fire(WorkBudget budget) {
-        long now = task.now();
+    private void fire(long now, WorkBudget budget) {
         task.dueIndex.fire(now, budget, due -> {
             if (due instanceof DueEntry.LaneTimer wake) {
                 onLaneTimer(wake, now, budget);

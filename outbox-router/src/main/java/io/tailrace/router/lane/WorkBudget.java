@@ -45,10 +45,23 @@ public final class WorkBudget {
         }
         remainingRows--;
         usedRows++;
-        // Check the time afterwards, so that even a slow machine processes one row per tick.
+        checkTime();
+        return true;
+    }
+
+    /** Consumes only time, for an entry that is read and passed over; returns false if the budget is used up. */
+    public boolean tryPass() {
+        if (remainingRows <= 0) {
+            return false;
+        }
+        checkTime();
+        return true;
+    }
+
+    /** Called after a row is granted, so that even a slow machine processes one row per tick. */
+    private void checkTime() {
         if (clock.getAsLong() > deadline) {
             remainingRows = 0;
         }
-        return true;
     }
 }

@@ -12,11 +12,6 @@ public sealed interface DueEntry {
     /** The due time in epoch milliseconds. */
     long at();
 
-    /** The source by whose clock the entry falls due; null for the router's clock. */
-    default @Nullable String orderedBy() {
-        return null;
-    }
-
     /** A timer at which a lane is checked for due rows. */
     record LaneTimer(long at, LaneKey lane) implements DueEntry {}
 
@@ -41,9 +36,9 @@ public sealed interface DueEntry {
             return new Command(instant, seq, revision, rowId, record);
         }
 
-        /** A command without a key has no order to keep. */
-        @Override
-        public @Nullable String orderedBy() {
+        /** The source by whose clock the command falls due; null for the router's clock, as without a key. */
+        @Nullable
+        String orderedBy() {
             return record.has(HeaderName.CE_PARTITIONKEY) && !seq.equals(DEFERRED_SEQ) ? source() : null;
         }
 

@@ -24,7 +24,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * A persistent index of scheduled commands and lane timers, ordered by due time. A command with an ordering key falls due
  * by the {@link SourceClock} of its database, and every other entry by the router's clock. Each clock has a
- * {@link DueScan} of its own, so an entry that waits for one clock holds up no entry of another.
+ * {@link DueScan} of its own, so an entry that waits for one clock holds up no entry of another. So have the timers,
+ * which therefore do not wait behind a burst of commands.
  *
  * <p>For use by one stream thread at a time.
  */
@@ -39,8 +40,12 @@ public final class DueIndex implements LaneTimers {
     private final Map<String, SourceClock> clocks = new TreeMap<>();
     private final LongConsumer countListener;
     private final DueScan routerScan;
+    private final DueScan timerScan;
 
     private long commandCount;
+
+    /** Whether the timers used up the last budget, so that the commands come first in the next. */
+    private boolean isTurnOfCommands;
 
     /**
      * Points from a row to its index entry, for rescheduling and cancellation. An older release adds and fires entries
@@ -60,7 +65,8 @@ public final class DueIndex implements LaneTimers {
         this.store = store;
         this.pointers = new HistorySection(history, HistorySection.Section.SCHEDULED_COMMANDS);
         this.storedClocks = new HistorySection(history, HistorySection.Section.QUEUE_POSITION);
-        this.routerScan = new DueScan(store, this::followsRouterClock);
+        this.routerScan = DueScan.ofCommands(store, this::followsRouterClock);
+        this.timerScan = DueScan.ofTimers(store);
         pointers.forEachValue(value -> {
             commandCount++;
             clock(value.readString());
@@ -70,12 +76,12 @@ public final class DueIndex implements LaneTimers {
     }
 
     /** A command of an older release may have no pointer, so its source becomes known only here. */
-    private boolean followsRouterClock(DueEntry entry) {
-        return scanOf(entry).equals(routerScan);
+    private boolean followsRouterClock(DueEntry.Command command) {
+        return scanOf(command).equals(routerScan);
     }
 
-    private DueScan scanOf(DueEntry entry) {
-        String source = entry.orderedBy();
+    private DueScan scanOf(DueEntry.Command command) {
+        String source = command.orderedBy();
         return source == null ? routerScan : clock(source).scan;
     }
 
@@ -96,6 +102,7 @@ public final class DueIndex implements LaneTimers {
                 first.isEmpty() ? NOTHING_DUE : DueCodec.instant(first.get(0).key());
         findPointers(position -> position.at() < earliest).forEach(this::deletePointer);
         routerScan.startAt(earliest);
+        timerScan.startAt(earliest);
         // An older release stored one such instant for all sources.
         long queuedUpTo = storedClocks.instant();
         for (SourceClock clock : clocks.values()) {
@@ -258,7 +265,7 @@ public final class DueIndex implements LaneTimers {
     public void add(LaneKey key, long at) {
         Bytes position = DueCodec.position(key, at);
         store.put(position, DueCodec.value(null));
-        routerScan.onAdded(position, at);
+        timerScan.onAdded(position, at);
     }
 
     @Override
@@ -268,7 +275,7 @@ public final class DueIndex implements LaneTimers {
 
     /** When {@link #fire} is to be called next; {@link #NOTHING_DUE} if no entry waits for the router's clock. */
     public long nextAt() {
-        long next = routerScan.nextAt();
+        long next = Math.min(timerScan.nextAt(), routerScan.nextAt());
         for (SourceClock clock : clocks.values()) {
             next = Math.min(next, clock.nextAt());
         }
@@ -276,7 +283,7 @@ public final class DueIndex implements LaneTimers {
     }
 
     /**
-     * Fires the due entries of each clock in order, within the budget. Each is removed before its action runs. Entries that
+     * Fires the due entries of each scan in order, within the budget. Each is removed before its action runs. Entries that
      * an action adds can fire in the same call.
      *
      * @param now epoch milliseconds
@@ -289,9 +296,14 @@ public final class DueIndex implements LaneTimers {
             }
             action.accept(due);
         };
+        if (!isTurnOfCommands) {
+            timerScan.run(now, now, budget, removeAndFire);
+        }
+        isTurnOfCommands = !isTurnOfCommands && timerScan.nextAt() <= now;
         routerScan.run(now, now, budget, removeAndFire);
         for (SourceClock clock : clocks.values()) {
             clock.fire(now, budget, removeAndFire);
         }
+        timerScan.run(now, now, budget, removeAndFire);
     }
 }

@@ -9,8 +9,9 @@ import java.util.function.BiConsumer;
 import java.util.function.Predicate;
 
 /**
- * Walks through the index of due times for the entries that follow one clock, and passes over the others. It keeps its
- * bounds in memory only, and starts at the beginning when a task is opened. For use by one stream thread at a time.
+ * Walks through the index of due times for the lanes' timers, or for the commands that follow one clock, and passes over
+ * the other entries. It keeps its bounds in memory only, and starts at the beginning when a task is opened. For use by
+ * one stream thread at a time.
  */
 final class DueScan {
 
@@ -19,6 +20,9 @@ final class DueScan {
 
     private final ByteStore store;
     private final Predicate<DueEntry> isOwn;
+
+    /** Timers sort before the commands of their instant, so their scan leaps over a burst at its first command. */
+    private final boolean isForTimers;
 
     /** No own entry sorts before it. Scans start there to avoid thousands of tombstones. */
     private Bytes cursor = ByteStore.START;
@@ -37,9 +41,18 @@ final class DueScan {
 
     private Bytes passedUpTo = ByteStore.START;
 
-    DueScan(ByteStore store, Predicate<DueEntry> isOwn) {
+    private DueScan(ByteStore store, Predicate<DueEntry> isOwn, boolean isForTimers) {
         this.store = store;
         this.isOwn = isOwn;
+        this.isForTimers = isForTimers;
+    }
+
+    static DueScan ofTimers(ByteStore store) {
+        return new DueScan(store, DueEntry.LaneTimer.class::isInstance, true);
+    }
+
+    static DueScan ofCommands(ByteStore store, Predicate<DueEntry.Command> isOwn) {
+        return new DueScan(store, entry -> entry instanceof DueEntry.Command command && isOwn.test(command), false);
     }
 
     /** A lower bound of the next due time; {@link DueIndex#NOTHING_DUE} if there is no own entry. */
@@ -89,12 +102,12 @@ final class DueScan {
                 DueEntry due = DueCodec.decode(position, entries.get(i).value());
                 boolean isOwnEntry = isOwn.test(due);
                 isWaiting = isOwnEntry && due.at() > limit && due.at() <= horizon;
-                if (due.at() > horizon || isWaiting || !budget.tryAcquire()) {
+                if (due.at() > horizon || isWaiting || !(isOwnEntry ? budget.tryAcquire() : budget.tryPass())) {
                     cursor = nextAt == DueIndex.NOTHING_DUE ? position : cursor;
                     nextAt = Math.min(nextAt, due.at());
                     return;
                 }
-                cursor = ByteStore.after(position);
+                cursor = isForTimers && !isOwnEntry ? DueCodec.first(due.at() + 1) : ByteStore.after(position);
                 if (isOwnEntry) {
                     action.accept(position, due);
                 } else if (isBefore(passedUpTo, cursor)) {

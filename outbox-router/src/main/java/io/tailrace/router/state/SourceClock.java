@@ -46,7 +46,7 @@ public final class SourceClock {
     SourceClock(String source, ByteStore due, HistorySection section) {
         this.source = source;
         this.section = section;
-        this.scan = new DueScan(due, entry -> source.equals(entry.orderedBy()));
+        this.scan = DueScan.ofCommands(due, command -> source.equals(command.orderedBy()));
         ByteReader in = section.get(key());
         this.stored = in == null ? new Stored(false, NONE) : new Stored(in.readByte() == 1, in.readLong());
         this.sendsMarks = stored.sendsMarks();

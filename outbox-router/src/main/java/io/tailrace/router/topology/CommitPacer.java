@@ -14,7 +14,7 @@ import org.apache.kafka.streams.processor.api.ProcessingContext;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Asks a stream thread to commit when it has caught up with its input. Not thread-safe.
+ * Asks a stream thread to commit when it has caught up with its input and its due work. Not thread-safe.
  *
  * <p>Kafka Streams commits by the clock, even while records wait. On a busy machine, a short interval then leaves
  * little time between commits, and the router falls behind. Kafka Streams therefore gets an interval of at least
@@ -46,6 +46,7 @@ public final class CommitPacer {
     private final Optional<Duration> fixedInterval;
     private final CommitPace pace = new CommitPace(PAUSE_PER_COMMIT, ProcessorLoad::recent);
     private final TaskTimers timers = new TaskTimers();
+    private final TickTurns turns = new TickTurns();
     private final int maxPollRecords;
     private final LongSupplier nanoTime;
 
@@ -83,6 +84,12 @@ public final class CommitPacer {
         }
     }
 
+    /** The turns of the current thread. A thread that never polls, such as a test driver's, has none to wait for. */
+    static TickTurns turns() {
+        CommitPacer pacer = OF_THREAD.get();
+        return pacer == null ? new TickTurns() : pacer.turns;
+    }
+
     /** Whether Kafka Streams is about to commit on the current thread, because it was asked to. */
     static boolean isCommitRequested() {
         CommitPacer pacer = OF_THREAD.get();
@@ -116,6 +123,8 @@ public final class CommitPacer {
     <K, V> ConsumerRecords<K, V> poll(Duration timeout, Function<Duration, ConsumerRecords<K, V>> consumer) {
         OF_THREAD.set(this);
         requestNanos = OptionalLong.empty();
+        isCaughtUp = isCaughtUp && !turns.isAnyBehind();
+        turns.onPoll();
         long now = nanoTime.getAsLong();
         long limitNanos = Math.min(timeout.toNanos(), Math.max(1, timers.nanosUntilNext(now)));
         if (lastTask != null) {

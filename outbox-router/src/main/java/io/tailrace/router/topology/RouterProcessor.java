@@ -33,6 +33,9 @@ final class RouterProcessor extends ContextualProcessor<byte[], byte[], byte[], 
     /** Bounds the delay in noticing a clock change. */
     private static final long MAX_TIMER_MILLIS = 60_000;
 
+    /** Stands for all due times in the past. */
+    private static final long OVERDUE = 0;
+
     private static final Cancellable NO_TIMER = () -> {};
 
     private final RouterContext dependencies;
@@ -109,9 +112,12 @@ final class RouterProcessor extends ContextualProcessor<byte[], byte[], byte[], 
         // Punctuators repeat unless they are cancelled.
         timer.cancel();
         timerDueMillis = TaskRouter.NOTHING_DUE;
-        if (!OutputLimit.ofThread().awaitsRebalance()) {
+        TickTurns turns = CommitPacer.turns();
+        if (turns.mayTick(context()) && !OutputLimit.ofThread().awaitsRebalance()) {
             reportInputDelay(taskRouter);
-            taskRouter.tick();
+            if (!taskRouter.tick(turns.tickMillis())) {
+                turns.onBehind(context());
+            }
             onWork();
         }
         updateTimer(taskRouter);
@@ -133,18 +139,20 @@ final class RouterProcessor extends ContextualProcessor<byte[], byte[], byte[], 
     }
 
     private void updateTimer(TaskRouter taskRouter) {
-        long next = taskRouter.nextDue();
+        long due = taskRouter.nextDue();
+        long now = dependencies.clock().millis();
+        // Otherwise each record that fires an entry would replace the timer, and postpone the tick.
+        long next = due <= now ? OVERDUE : due;
         if (next == timerDueMillis) {
             return;
         }
         timer.cancel();
         timerDueMillis = next;
-        timer = next == TaskRouter.NOTHING_DUE ? NO_TIMER : schedule(taskRouter, next);
+        timer = next == TaskRouter.NOTHING_DUE ? NO_TIMER : schedule(taskRouter, next - now);
     }
 
-    private Cancellable schedule(TaskRouter taskRouter, long next) {
-        long now = dependencies.clock().millis();
-        long delayMillis = next <= now ? MIN_TIMER_MILLIS : Math.min(next - now, MAX_TIMER_MILLIS);
+    private Cancellable schedule(TaskRouter taskRouter, long millisUntilDue) {
+        long delayMillis = Math.max(MIN_TIMER_MILLIS, Math.min(millisUntilDue, MAX_TIMER_MILLIS));
         CommitPacer.onTimerSet(context(), Duration.ofMillis(delayMillis));
         return context()
                 .schedule(

@@ -149,6 +149,64 @@ class DueIndexTest {
         }
     }
 
+    /** Timers are added at and between the instants of commands, also in the past, and the task restarts now and then. */
+    @Property(tries = 300)
+    void eachTimerFiresOnceInOrderAmongCommands(@ForAll long seed) {
+        Random random = new Random(seed);
+        MemoryStore store = new MemoryStore();
+        MemoryStore past = new MemoryStore();
+        DueIndex index = new DueIndex(store, past, count -> {});
+        index.clock("silent").setSendsMarks(true);
+        index.storeClocks();
+        Map<LaneKey, Long> waiting = new HashMap<>();
+        long now = 20;
+        for (int step = 0; step < 400; step++) {
+            long at = now + random.nextInt(20) - 10;
+            switch (random.nextInt(12)) {
+                case 0, 1, 2, 3, 4 ->
+                    index.add(command(at, step + 1, "c" + step, random.nextBoolean() ? "silent" : ""));
+                case 5, 6, 7 -> {
+                    LaneKey lane = LaneKey.of("x", "s", "k" + step, "-");
+                    index.add(lane, at);
+                    waiting.put(lane, at);
+                }
+                case 8 -> {
+                    index = new DueIndex(store, past, count -> {});
+                    index.initialize(0);
+                }
+                default -> {
+                    now += random.nextInt(3);
+                    long instant = now;
+                    boolean isWhole = random.nextBoolean();
+                    index.fire(now, new WorkBudget(isWhole ? 10_000 : 2, 1_000, () -> 0), due -> {
+                        if (due instanceof DueEntry.LaneTimer timer) {
+                            assertThat(waiting.remove(timer.lane())).isLessThanOrEqualTo(instant);
+                            assertThat(waiting.values()).noneMatch(other -> other < timer.at());
+                        }
+                    });
+                    boolean isAnyDue = waiting.values().stream().anyMatch(left -> left <= instant);
+                    assertThat(isAnyDue && (isWhole || index.nextAt() > now)).isFalse();
+                }
+            }
+        }
+    }
+
+    @Test
+    void timersLeapOverTheCommandsOfOneInstant() {
+        MemoryStore store = new MemoryStore();
+        DueIndex index = new DueIndex(store, history, count -> {});
+        for (int i = 0; i < 1_000; i++) {
+            index.add(command(5, i, "c" + i));
+        }
+        index.add(LaneKey.of("x", "s", "k", "-"), 6);
+        List<Long> fired = new ArrayList<>();
+
+        index.fire(6, new WorkBudget(1, 1_000, () -> 0), due -> fired.add(due.at()));
+
+        assertThat(fired).containsExactly(6L);
+        assertThat(store.scans).hasSizeLessThan(5);
+    }
+
     @Test
     void timersDoNotPassAgainOverCommandsThatWaitForASource() {
         MemoryStore store = new MemoryStore();
@@ -163,9 +221,11 @@ class DueIndexTest {
         List<Long> fired = new ArrayList<>();
         index.add(LaneKey.of("x", "s", "k", "-"), 0);
         index.add(LaneKey.of("x", "s", "l", "-"), 5_000);
+        store.scans.clear();
         index.fire(5_000, new WorkBudget(3, 1_000, () -> 0), due -> fired.add(due.at()));
 
         assertThat(fired).containsExactly(0L, 5_000L);
+        assertThat(store.scans).hasSizeLessThan(5);
         assertThat(index.nextAt()).isEqualTo(DueIndex.NOTHING_DUE);
     }
 

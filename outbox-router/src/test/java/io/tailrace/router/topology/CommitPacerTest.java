@@ -13,7 +13,10 @@ import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.streams.processor.api.MockProcessorContext;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
+/** Each test has its own thread, because a thread keeps its pacer, and a later test driver would wait for its polls. */
+@Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class CommitPacerTest {
 
     private static final int FULL = 10;
@@ -66,6 +69,35 @@ class CommitPacerTest {
         assertThat(task.committed()).isFalse();
         poll(0);
         assertThat(task.committed()).isTrue();
+    }
+
+    @Test
+    void burstOfDueWorkIsCommittedAtItsEnd() {
+        poll(0);
+        for (int i = 0; i < 5; i++) {
+            millis += 60;
+            CommitPacer.onWork(task);
+            CommitPacer.turns().onBehind(task);
+            assertThat(poll(1)).isOne();
+        }
+        assertThat(task.committed()).isFalse();
+        poll(0);
+        assertThat(task.committed()).isTrue();
+    }
+
+    @Test
+    void tasksThatAreBehindShareTheTimeBetweenTwoPolls() {
+        List<Long> rounds = new ArrayList<>();
+        for (int tasks : new int[] {1, 12, 12, 30, 30, 0, 1}) {
+            poll(0);
+            long round = 0;
+            for (int i = 0; i < tasks; i++) {
+                round += CommitPacer.turns().tickMillis();
+                CommitPacer.turns().onBehind(new MockProcessorContext<byte[], byte[]>());
+            }
+            rounds.add(round);
+        }
+        assertThat(rounds).containsExactly(15L, 119L, 60L, 107L, 60L, 0L, 15L);
     }
 
     @Test

@@ -250,6 +250,7 @@ class EventRoutingTest {
             List<RouterTestDriver.OutputRecord> dead = driver.read(DLQ);
             assertThat(dead).extracting(RouterTestDriver.OutputRecord::id).containsExactly("poison");
             assertThat(dead.get(0).text(REASON)).isEqualTo("lane-overflow");
+            driver.advance(Duration.ofMillis(1));
             assertThat(driver.readIds(DESTINATION)).containsExactly("b", "c", "d", "e");
         }
     }

@@ -150,8 +150,8 @@ class RecordFailureTest {
 
         time = runAt;
         planningError = new IllegalStateException("a bug");
-        router.tick();
-        router.tick();
+        router.tick(15);
+        router.tick(15);
 
         assertThat(sent)
                 .extracting(out -> out.headers().text(HeaderName.CE_ID).orElse(""))

@@ -25,6 +25,7 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 @RealParts
 class RouterClientSupplierTest {
@@ -32,7 +33,9 @@ class RouterClientSupplierTest {
     private static final Duration POLL_TIMEOUT = Duration.ofMillis(100);
 
     /** A paused Kafka Streams keeps polling and would buffer the records in memory. */
+    /** Runs in its own thread, because a thread keeps the pacer through which it has polled. */
     @Test
+    @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
     void consumerReturnsNoRecordsWhileGateIsPaused(Stack stack) throws Exception {
         KafkaConfig kafka = new KafkaConfig(stack.bootstrapServers(), Map.of());
         String topic = stack.createTopic("any", 3);
