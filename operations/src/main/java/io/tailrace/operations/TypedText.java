@@ -88,7 +88,8 @@ public final class TypedText {
     private static Optional<String> outerBlanks(String noun, String typed) {
         return trim(typed).equals(typed)
                 ? Optional.empty()
-                : Optional.of("The %s '%s' begins or ends with a blank, and no row was found for it. Remove the blank."
-                        .formatted(noun, SafeText.of(typed)));
+                : Optional.of(
+                        "The %s '%s' begins or ends with a blank, and no row was found for it. Without the blank it is another %1$s."
+                                .formatted(noun, SafeText.of(typed)));
     }
 }

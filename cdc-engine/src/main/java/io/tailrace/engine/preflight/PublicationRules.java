@@ -56,7 +56,7 @@ record PublicationRules(String name, TableNames tables) {
                 gap(
                         "was altered since the last position. If it lacked a table or INSERT meanwhile, rows were skipped."
                                 + RecoveryAdvice.AFTER_REPAIR
-                                + "\n  If it never did, keep the slot and continue: tailrace engine recover --accept-gap --note WHY"));
+                                + "\n  If it never did, keep the slot and continue: tailrace engine recover --accept-gap --why WHY"));
     }
 
     private Stream<Table> capturedTables(Publication publication) {

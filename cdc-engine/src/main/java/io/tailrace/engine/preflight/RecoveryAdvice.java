@@ -14,7 +14,7 @@ public final class RecoveryAdvice {
     private static final String CHOICES = "\n  Choose one, with --source if there are several:"
             + "\n    tailrace engine recover --from-table --dry-run   counts the rows missing from the raw topics; changes nothing"
             + "\n    tailrace engine recover --from-table             publishes each missing row once and resets the position"
-            + "\n    tailrace engine recover --accept-gap --note WHY  publishes nothing, records the gap and resets the position";
+            + "\n    tailrace engine recover --accept-gap --why WHY  publishes nothing, records the gap and resets the position";
 
     /** Follows an SQL statement that repairs a publication which may have skipped rows. */
     static final String AFTER_REPAIR =

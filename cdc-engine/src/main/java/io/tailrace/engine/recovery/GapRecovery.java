@@ -358,7 +358,7 @@ public final class GapRecovery {
         if (unread > 0) {
             String first = assessment.refusals().isEmpty()
                     ? ""
-                    : "tailrace engine recover --accept-gap --note WHY (it keeps the slot), then ";
+                    : "tailrace engine recover --accept-gap --why WHY (it keeps the slot), then ";
             throw new StartRefused(
                     ("Recovery would skip the slot's backlog, which holds the only copy of up to %s events written by emit."
                                     + "\n  To keep them, run %san engine until it has caught up. Pause the callers of emit and repeat --from-table."

@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
@@ -69,16 +70,35 @@ public final class DeadLetterSurvey {
         reader.read(channels, enough);
         DeadLetterSurvey survey = new DeadLetterSurvey();
         for (Channel channel : channels) {
-            if (channel.failure == null) {
+            if (channel.failure != null) {
+                survey.failures.put(channel.name, channel.failure);
+            } else if (!channel.isWhole && channel.found.size() == 0) {
+                survey.readBehindRemoved(new DeadLetterReader(config, channel.name), enough, clock);
+            } else {
                 survey.summaries.put(
                         channel.name,
                         DeadLetterSummary.of(
                                 SortableLetter.inReplayOrder(channel.found), channel.isWhole, clock.instant()));
-            } else {
-                survey.failures.put(channel.name, channel.failure);
             }
         }
         return survey;
+    }
+
+    /**
+     * After a large replay, the end of a topic has only tombstones until Kafka compacts it. Only the whole topic then tells
+     * whether a dead letter is left. The first pass keeps nothing but ids, so that it fits the heap.
+     */
+    private void readBehindRemoved(DeadLetterReader topic, int enough, Clock clock) {
+        try {
+            Set<String> ids = topic.rowIds();
+            List<DeadLetter> letters = ids.isEmpty()
+                    ? List.of()
+                    : topic.listWithoutPayloads(
+                            DeadLetterFilter.ofRows(ids.stream().limit(enough).collect(Collectors.toSet())));
+            summaries.put(topic.channel(), DeadLetterSummary.of(letters, ids.size() <= enough, clock.instant()));
+        } catch (KafkaException e) {
+            failures.put(topic.channel(), e);
+        }
     }
 
     /** @throws KafkaException if the topic of this channel is missing, is forbidden or was not read in time */

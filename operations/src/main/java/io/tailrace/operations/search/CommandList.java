@@ -8,7 +8,6 @@ import io.tailrace.operations.trace.Gaps;
 import io.tailrace.operations.work.CommandAdmin;
 import io.tailrace.operations.work.CommandInfo;
 import io.tailrace.operations.work.CommandInfo.Status;
-import io.tailrace.postgres.Sql;
 import java.time.Clock;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
@@ -42,14 +41,14 @@ public record CommandList(
         Deadline never = Deadline.after(ChronoUnit.FOREVER.getDuration());
         TableSearch search =
                 new TableSearch(config, Topics.COMMANDS, database, clock.instant(), never, new Gaps(config.kafka()));
-        return database.call("listing commands", connection -> {
-            connection.setAutoCommit(false);
-            // A command that matched must not have another status when its details are read.
-            Sql.run(connection, "SET TRANSACTION ISOLATION LEVEL REPEATABLE READ, READ ONLY");
+        return database.read("listing commands", connection -> {
             List<UUID> ids = search.newest(connection, condition, limit).stream()
                     .map(row -> UUID.fromString(row.id()))
                     .toList();
-            return CommandAdmin.find(connection, config.source().tables(), ids);
+            // A command that matched may have another status by now.
+            return CommandAdmin.find(connection, config.source().tables(), ids).stream()
+                    .filter(command -> status.isEmpty() || status.get() == command.status())
+                    .toList();
         });
     }
 }

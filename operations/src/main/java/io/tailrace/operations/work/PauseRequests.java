@@ -38,8 +38,9 @@ public final class PauseRequests {
 
     /** Reads both tables if the tenant is absent, which only a mistyped request costs. */
     private static final String HAS_TENANT = """
-            SELECT EXISTS (SELECT FROM ${schema.pause} WHERE substring(name FROM '@(.*)') = ?)
-                OR EXISTS (SELECT FROM ${commands} WHERE tenant_id = ?) OR EXISTS (SELECT FROM ${outbox} WHERE tenant_id = ?)""";
+            SELECT EXISTS (SELECT FROM ${commands} WHERE tenant_id = ?) OR EXISTS (SELECT FROM ${outbox} WHERE tenant_id = ?)""";
+
+    private static final String QUERY_CANCELED = "57014";
 
     private static final String PAUSES = "SELECT name FROM ${schema.pause} WHERE subscription = ? AND kind = ?";
 
@@ -104,9 +105,22 @@ public final class PauseRequests {
                         "No row has the tenant '%s'. Give one tenant's exact id, or only the name for all tenants."
                                 .formatted(SafeText.of(tenant)))
                 : TypedText.objection(Optional.empty(), Optional.empty(), Optional.of(tenant));
+        return objection.filter(any -> !isFoundQuickly(tenant));
+    }
+
+    /** A pause is urgent, so a search that is cut short counts as having found nothing. */
+    private boolean isFoundQuickly(String tenant) {
         String sql = NamedSql.of(config.source().tables()).fill(HAS_TENANT);
-        return objection.filter(any -> !database.call(
-                "looking for the tenant", connection -> Sql.isTrue(connection, sql, tenant, tenant, tenant)));
+        return OperatorDatabase.forConsole(config.source()).call("looking for the tenant", connection -> {
+            try {
+                return Sql.isTrue(connection, sql, tenant, tenant);
+            } catch (SQLException e) {
+                if (!QUERY_CANCELED.equals(e.getSQLState())) {
+                    throw e;
+                }
+                return false;
+            }
+        });
     }
 
     /** @param name one of {@link Checked#names} */

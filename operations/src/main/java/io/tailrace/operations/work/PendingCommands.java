@@ -141,7 +141,7 @@ public final class PendingCommands {
             if (share == 1) {
                 return new Survey(names, sample, Set.of());
             }
-            return names.isComplete()
+            return ranges.isComplete()
                     ? new Survey(names, found.plus(sample.ended()), Set.of(Status.COMPLETED, Status.CANCELLED))
                     : new Survey(names, sample.atLeast(found), Set.of(Status.values()));
         });

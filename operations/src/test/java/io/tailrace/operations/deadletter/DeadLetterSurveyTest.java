@@ -75,7 +75,7 @@ class DeadLetterSurveyTest {
     }
 
     @Test
-    void findsAnOldDeadLetterBehindRemovedOnesOrSaysThatItHasNotLooked() {
+    void findsAnOldDeadLetterBehindRemovedOnes() {
         topics.addAll(Topics.EVENTS, ids(0, 1_000), "no-route");
         topics.addAll(Topics.COMMANDS, ids(0, 3_001), "rejected");
         remove(Topics.COMMANDS, ids(1, 3_001));
@@ -86,9 +86,11 @@ class DeadLetterSurveyTest {
         // Each limit ends the read in another place, some of them between dead letters and their tombstones.
         for (long maxRecords = 1; maxRecords < 6_000; maxRecords += 1_000) {
             assertThat(survey(maxRecords).of(Topics.COMMANDS))
-                    .returns(false, DeadLetterSummary::isComplete)
-                    .returns(0L, DeadLetterSummary::count);
+                    .returns(true, DeadLetterSummary::isComplete)
+                    .returns(1L, DeadLetterSummary::count);
         }
+        remove(Topics.COMMANDS, ids(0, 1));
+        assertThat(survey(1).of(Topics.COMMANDS)).isEqualTo(DeadLetterSummary.NONE);
     }
 
     @Test

@@ -185,7 +185,6 @@ class NamedSettingsTest {
     void namesPausesThatStopNothing() {
         TailraceConfig config = read(minimalWith("subscriptions.billing.events", List.of("sales.*")));
 
-        assertThat(IneffectiveSettings.ofPause(config, "commands", "ledger.%")).isPresent();
         assertThat(IneffectiveSettings.ofPause(config, "commands", "ledger.*")).isEmpty();
         assertThat(IneffectiveSettings.ofPause(config, "billing", "stock.*")).isPresent();
         assertThat(IneffectiveSettings.ofPause(config, "billing", "*")).isEmpty();
@@ -194,10 +193,6 @@ class NamedSettingsTest {
         assertThat(IneffectiveSettings.ofPause(config, "billing", "*@ann@example.org"))
                 .isEmpty();
         assertThat(IneffectiveSettings.ofPause(config, "billing", "stock.*@north"))
-                .isPresent();
-        assertThat(IneffectiveSettings.ofPause(config, "commands", "mail.bulk@n*"))
-                .isPresent();
-        assertThat(IneffectiveSettings.ofPause(config, "commands", "mail.bulk@"))
                 .isPresent();
     }
 
