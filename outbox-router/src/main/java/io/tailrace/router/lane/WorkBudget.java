@@ -12,8 +12,8 @@ public final class WorkBudget {
     /** Allows no rows, so due rows wait for the next tick. Never changes and can be shared. */
     public static final WorkBudget NONE = new WorkBudget(0, 0, () -> 0);
 
-    /** A lane's timer and its first row. Each task gets these, even if other tasks have filled the output. */
-    private static final int ROWS_DESPITE_FULL_OUTPUT = 2;
+    /** A lane's timer and its first row. Each task gets these, even if its time is up, or other tasks have filled the output. */
+    private static final int GUARANTEED_ROWS = 2;
 
     private final LongSupplier clock;
     private final BooleanSupplier isOutputFull;
@@ -40,12 +40,14 @@ public final class WorkBudget {
 
     /** Consumes one row of the budget; returns false if the budget is used up. */
     public boolean tryAcquire() {
-        if (remainingRows <= 0 || (usedRows >= ROWS_DESPITE_FULL_OUTPUT && isOutputFull.getAsBoolean())) {
+        if (remainingRows <= 0 || (usedRows >= GUARANTEED_ROWS && isOutputFull.getAsBoolean())) {
             return false;
         }
         remainingRows--;
         usedRows++;
-        checkTime();
+        if (usedRows >= GUARANTEED_ROWS) {
+            checkTime();
+        }
         return true;
     }
 
@@ -58,7 +60,6 @@ public final class WorkBudget {
         return true;
     }
 
-    /** Called after a row is granted, so that even a slow machine processes one row per tick. */
     private void checkTime() {
         if (clock.getAsLong() > deadline) {
             remainingRows = 0;
