@@ -1,5 +1,5 @@
 // The four questions of a night, each answered from the home page.
-import {button, commandLine, expect, link, menu, moreFilters, notice, open, photograph, rows, test} from '../support/fixtures.js';
+import {button, commandLine, expect, fact, link, menu, moreFilters, notice, open, photograph, rows, test} from '../support/fixtures.js';
 import {CAUSE, startNight} from '../support/night.js';
 
 let night;
