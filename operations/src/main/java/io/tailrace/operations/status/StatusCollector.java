@@ -41,7 +41,6 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.common.TopicPartition;
@@ -100,12 +99,6 @@ public final class StatusCollector {
             sources.forEach(each -> all.addAll(List.of(each.slot(), each.commands(), each.pauses(), each.position())));
             all.add(lags);
             all.addAll(deadLetters.values());
-            // Only the router's changelog tells which keys these dead letters stop.
-            if (Stream.ofNullable(deadLetters.get(Topics.EVENTS))
-                    .flatMap(reading -> reading.value().stream())
-                    .anyMatch(letters -> letters.count() > 0)) {
-                all.add(eventKeys);
-            }
             return all.stream()
                     .flatMap(each -> each.error().stream())
                     .distinct()
