@@ -200,31 +200,41 @@ public final class RowScrubber {
                 takers);
         List<UUID> ended = new ArrayList<>();
         for (ScrubRequest request : requests) {
-            ScrubTable table = request.isCommand() ? commands : events;
-            boolean isFound = true;
-            if (request.paths().isEmpty()) {
+            boolean isDue = request.isCommand() || !needed.contains(request.id());
+            if (request.paths().isEmpty() || (isDue && request.hasWaited())) {
                 ended.add(request.id());
-            } else if (request.isCommand() || !needed.contains(request.id())) {
-                isFound = table.scrub(connection, request.row(), request.paths());
-                scrubbed += isFound ? 1 : 0;
-                if (request.hasWaited()) {
-                    ended.add(request.id());
+            }
+            if (request.paths().isEmpty() || (!isDue && request.hasWaited())) {
+                continue;
+            }
+            boolean isFound = scrubOrKeep(connection, request, isDue, takers);
+            if (!isFound && request.xid().isPresent()) {
+                // The commit was decoded, but may wait for a standby. It may also have become visible just now.
+                if (tableOf(request)
+                        .isNotYetVisible(connection, request.id(), request.xid().getAsLong())) {
+                    deferred.add(request);
+                } else {
+                    isFound = scrubOrKeep(connection, request, isDue, takers);
                 }
-            } else if (!request.hasWaited()) {
-                isFound = waiting.add(connection, request, takers);
             }
-            // The commit was decoded but is not visible yet, because it waits for a standby.
-            if (!isFound
-                    && request.xid().isPresent()
-                    && table.isNotYetVisible(
-                            connection, request.id(), request.xid().getAsLong())) {
-                deferred.add(request);
-            }
+            scrubbed += isDue && isFound ? 1 : 0;
         }
         waiting.delete(connection, ended);
         connection.commit();
         metrics.recordScrubbed(scrubbed);
         return deferred;
+    }
+
+    /** Returns whether the row was scrubbed, or its request waits now. */
+    private boolean scrubOrKeep(Connection connection, ScrubRequest request, boolean isDue, Takers takers)
+            throws SQLException {
+        return isDue
+                ? tableOf(request).scrub(connection, request.row(), request.paths())
+                : waiting.add(connection, request, takers);
+    }
+
+    private ScrubTable tableOf(ScrubRequest request) {
+        return request.isCommand() ? commands : events;
     }
 
     /** Logs every rejected row, because it is never retried. */
