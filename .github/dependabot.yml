@@ -51,7 +51,7 @@ updates:
         patterns: ["*"]
         update-types: [minor, patch]
     ignore:
-      # VitePress 1 has a plug-in for Vue that supports Vite only up to 6.
+      # VitePress 1 does not build with Vite 8.
       - dependency-name: vite
         update-types: ["version-update:semver-major"]
 

@@ -1,9 +1,9 @@
-import {fileURLToPath} from 'node:url';
+import {resolve} from 'node:path';
 import {Links, markdownOptions} from './markdown.js';
 import {copyPages, sidebar} from './pages.js';
 
-const repository = fileURLToPath(new URL('../..', import.meta.url));
-const pages = copyPages(repository, `${repository}site/target/pages`);
+const repository = resolve(import.meta.dirname, '../..');
+const pages = copyPages(repository, `${repository}/site/target/pages`);
 const links = new Links(repository, pages, process.env.REPOSITORY_URL);
 
 export default {

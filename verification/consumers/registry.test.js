@@ -6,12 +6,11 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
-import { fileURLToPath } from 'node:url'
 import { SchemaRegistry } from '@kafkajs/confluent-schema-registry'
 import pg from 'pg'
 import { admin, closeAll, firstValue, sql, until } from './clients.js'
 
-const here = (path) => fileURLToPath(new URL(path, import.meta.url))
+const here = (path) => join(import.meta.dirname, path)
 const directory = mkdtempSync(join(tmpdir(), 'tailrace-registry-'))
 const config = join(directory, 'tailrace.yml')
 const children = []

@@ -1,7 +1,7 @@
 // Installs the tables through a Knex migration, and compares them with those of db migrate. Started by examples/run.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempDisposableSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -19,12 +19,10 @@ async function functionsOf(database) {
 }
 
 test('Knex installs the same functions as db migrate', async (t) => {
-  const directory = mkdtempSync(join(tmpdir(), 'tailrace-knex-'));
+  using temporary = mkdtempDisposableSync(join(tmpdir(), 'tailrace-knex-'));
+  const directory = temporary.path;
   const [server, byKnex, byVerb] = [process.env.PGDATABASE, 'by_knex', 'by_verb'].map(connect);
-  t.after(async () => {
-    await Promise.all([server, byKnex, byVerb].map((database) => database.destroy()));
-    rmSync(directory, { recursive: true });
-  });
+  t.after(() => Promise.all([server, byKnex, byVerb].map((database) => database.destroy())));
   await server.raw('CREATE DATABASE by_knex');
   await server.raw('CREATE DATABASE by_verb');
 

@@ -9,7 +9,7 @@ fail() {
     exit 1
 }
 
-node -e 'process.exit(+(parseInt(process.versions.node) < 18))' 2>/dev/null || fail 'Install Node.js 18 or newer, with npm.'
+node -e 'process.exit(+(parseInt(process.versions.node) < 26))' 2>/dev/null || fail 'Install Node.js 26 or newer, with npm.'
 CHROMIUM=$(command -v "${CHROMIUM:-chromium}") || fail 'Install chromium, or set CHROMIUM to its executable.'
 export CHROMIUM
 [ -n "$(find node_modules/.package-lock.json -newer package-lock.json 2>/dev/null)" ] || npm ci --no-audit --no-fund

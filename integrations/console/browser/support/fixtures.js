@@ -69,8 +69,7 @@ export async function sendTwice(page, target, how) {
     await page.mouse.up({clickCount});
   };
   let isFirst = true;
-  let answer;
-  const answered = new Promise((resolve) => (answer = resolve));
+  const {promise: answered, resolve: answer} = Promise.withResolvers();
   await page.route('**', (route) => {
     if (!isFirst || route.request().method() !== 'POST') return route.continue();
     isFirst = false;

@@ -93,7 +93,7 @@ export function compileHandlers(directory, file, services) {
   const source = `${repository}integrations/console/browser/support/${file}.java`;
   const classes = `${directory}/handlers`;
   const jvm = process.env.QUICK_START.split(' ').map((option) => `-J${option}`);
-  execFileSync(javac, [...jvm, '--release', '17', '-proc:none', '-cp', `${repository}cli/target/tailrace/lib/*`, '-d', classes, source]);
+  execFileSync(javac, [...jvm, '--release', '25', '-proc:none', '-cp', `${repository}cli/target/tailrace/lib/*`, '-d', classes, source]);
   fs.mkdirSync(`${classes}/META-INF/services`, {recursive: true});
   for (const [type, names] of Object.entries(services)) {
     fs.writeFileSync(`${classes}/META-INF/services/io.tailrace.executor.handler.${type}`, names.join('\n'));
