@@ -1,7 +1,7 @@
 # syntax=docker/dockerfile:1
 
 # Jars are the same on every platform, so they are built natively.
-FROM --platform=$BUILDPLATFORM maven:3-eclipse-temurin-17 AS build
+FROM --platform=$BUILDPLATFORM maven:3-eclipse-temurin-25 AS build
 WORKDIR /src
 COPY . .
 # Stages the jars of the main package, which has no embedded servers, and skips the manual and the archives.
@@ -16,7 +16,7 @@ RUN --mount=type=cache,target=/root/.m2 \
  && mkdir /own \
  && mv /third-party/*-"${cli#*/cli-}" /own
 
-FROM eclipse-temurin:17-jre
+FROM eclipse-temurin:25-jre
 # Both directories are open to all, because some platforms choose the user and group ids.
 # The JVM reads jvm.flags before JAVA_TOOL_OPTIONS, so that variable can override it.
 # The heap gets half of the container's memory. The router needs the rest off-heap.
@@ -42,5 +42,5 @@ EXPOSE 9464
 # The start period covers topic creation and a rebuild of state on a busy machine. The first success ends it.
 HEALTHCHECK --interval=5s --timeout=5s --start-period=5m --retries=3 CMD ["/opt/tailrace/bin/ready"]
 # The exec form delivers signals to the JVM for a clean shutdown. Set JVM options in JAVA_TOOL_OPTIONS.
-ENTRYPOINT ["java", "-XX:Flags=/opt/tailrace/jvm.flags", "-XX:+ExitOnOutOfMemoryError", "-cp", "/opt/tailrace/lib/*:/opt/tailrace/handlers/*", "io.tailrace.cli.Tailrace"]
+ENTRYPOINT ["java", "-XX:Flags=/opt/tailrace/jvm.flags", "-XX:+ExitOnOutOfMemoryError", "--enable-native-access=ALL-UNNAMED", "--sun-misc-unsafe-memory-access=allow", "-cp", "/opt/tailrace/lib/*:/opt/tailrace/handlers/*", "io.tailrace.cli.Tailrace"]
 CMD ["--help"]

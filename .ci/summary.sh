@@ -40,7 +40,7 @@ steps_with() {
 
 print_remainder() {
     local unfinished next_tier name variables=''
-    for name in CI BASE_IMAGES JDK25_HOME JSON_SCHEMA_SUITE; do
+    for name in CI BASE_IMAGES JSON_SCHEMA_SUITE; do
         [ -z "${!name:-}" ] || variables+=$(printf '%s=%q ' "$name" "${!name}")
     done
     unfinished=$(steps_with 'failed|stopped|not reached|skipped')

@@ -11,14 +11,17 @@ apt_get=(env DEBIAN_FRONTEND=noninteractive apt-get -q)
 has() { command -v "$1" >/dev/null; }
 has_browser() { has "${CHROMIUM:-chromium}"; }
 
-# A failed download ends the run. Without apt-get, each step reports what it lacks.
+maven_version=3.10.3
+
+# A failed download ends the run. Without apt-get or micromamba, each step reports what it lacks.
 install_tools() {
+    install_packages
+    provide_languages
+}
+
+install_packages() {
     local missing
     PATH=$work/prometheus/usr/bin:$work/kubernetes/bin:$work/node/bin:$work/nginx/usr/sbin:$PATH
-    # Debian 12's Node.js is too old for the example.
-    if wanted examples && has micromamba && [[ ! $(node --version 2>/dev/null) =~ ^v[2-9][0-9] ]]; then
-        micromamba create -y -q -p "$work/node" -c conda-forge nodejs=22
-    fi
     # MajorUpgradeTest needs two whole versions. Without micromamba, it takes those in /usr/lib/postgresql.
     if runs_major_upgrade && [ -z "${POSTGRES_VERSIONS:-}" ] && has micromamba; then
         export POSTGRES_VERSIONS=$work/postgres
@@ -45,16 +48,10 @@ install_tools() {
 }
 
 missing_packages() {
-    has javac || echo openjdk-17-jdk-headless
     has mvn || echo maven
     has curl || echo curl
     has openssl || echo openssl
-    if wanted site site-browser browser examples; then
-        has node || echo nodejs
-        has npm || echo npm
-    fi
     if restarts_web_servers; then
-        has node || echo nodejs
         [ -x /usr/bin/gunicorn ] || echo gunicorn
     fi
     if wanted long-changes || module_runs KafkaLossTest; then
@@ -121,18 +118,21 @@ download_kubernetes() {
     fi
 }
 
-# Sets JAVA_HOME and the PATH to a JDK 25: the one in JDK25_HOME, an installed one, or that of conda-forge.
-use_jdk_25() {
-    local release homes=("${JAVA_HOME:-}" /usr/lib/jvm/* /Library/Java/JavaVirtualMachines/*/Contents/Home)
-    [ -z "${JDK25_HOME:-}" ] || homes=("$JDK25_HOME")
-    release=$(grep -ls '^JAVA_VERSION="25[."]' "${homes[@]/%//release}" | sed -n 1p) || true
-    if [ -n "$release" ]; then
-        JAVA_HOME=${release%/release}
-    elif [ -z "${JDK25_HOME:-}" ] && has micromamba; then
+# Puts a JDK, a Maven and a Node.js of the required versions on the PATH, where those of the machine are older or absent.
+provide_languages() {
+    if [[ ! $(javac -version 2>/dev/null) =~ ^javac\ (2[5-9]|[3-9][0-9]) ]] && has micromamba; then
         micromamba create -y -q -p "$work/jdk" -c conda-forge openjdk=25
-        JAVA_HOME=$work/jdk/lib/jvm
-    else
-        cannot_run 'the build on JDK 25' 'set JDK25_HOME to the directory of a JDK 25'
+        export JAVA_HOME=$work/jdk/lib/jvm
+        PATH=$JAVA_HOME/bin:$PATH
     fi
-    export JAVA_HOME PATH=$JAVA_HOME/bin:$PATH
+    # An older Maven fetches the newer one. Outside the checkout, it reads no pom.
+    if [[ $(mvn --version 2>/dev/null) =~ Maven\ 3\.[0-9]\. ]]; then
+        (cd "$work" && mvn -B -q org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy \
+            -Dartifact=org.apache.maven:apache-maven:$maven_version:tar.gz:bin -DoutputDirectory=. && tar -xzf apache-maven-*.tar.gz)
+        PATH=$work/apache-maven-$maven_version/bin:$PATH
+    fi
+    if { wanted site site-browser browser examples || restarts_web_servers; } && has micromamba &&
+        [[ ! $(node --version 2>/dev/null) =~ ^v(2[6-9]|[3-9][0-9]) ]]; then
+        micromamba create -y -q -p "$work/node" -c conda-forge nodejs=26
+    fi
 }

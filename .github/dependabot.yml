@@ -32,15 +32,9 @@ updates:
         update-types: ["version-update:semver-major"]
       - dependency-name: "net.jqwik:*"
         update-types: ["version-update:semver-major", "version-update:semver-minor"]
-      - dependency-name: "org.jooq:*"
-        update-types: ["version-update:semver-major", "version-update:semver-minor"]
-      - dependency-name: "com.google.errorprone:error_prone_core"
-        update-types: ["version-update:semver-major", "version-update:semver-minor"]
       - dependency-name: "org.apache.logging.log4j:*"
         update-types: ["version-update:semver-major", "version-update:semver-minor"]
       - dependency-name: "org.rocksdb:*"
-      - dependency-name: "org.codehaus.mojo:build-helper-maven-plugin"
-      - dependency-name: "org.codehaus.mojo:license-maven-plugin"
 
   - package-ecosystem: npm
     directories: [/site, /examples/node, /integrations/console/browser, /verification/consumers, /verification/knex]

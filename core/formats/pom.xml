@@ -42,6 +42,7 @@
     <dependency>
       <groupId>com.networknt</groupId>
       <artifactId>json-schema-validator</artifactId>
+      <!-- Stays on 2, because 3 needs Jackson 3. -->
       <version>2.0.8</version>
       <exclusions>
         <exclusion>
@@ -57,6 +58,7 @@
     <dependency>
       <groupId>com.google.re2j</groupId>
       <artifactId>re2j</artifactId>
+      <!-- The version of the embedded broker, which shares the jar. -->
       <version>1.8</version>
     </dependency>
     <dependency>

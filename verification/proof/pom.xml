@@ -21,7 +21,7 @@
     <!-- A proof runs on a disk, as it does for a user. -->
     <test.in.memory>false</test.in.memory>
     <!-- The version that tailrace-spring-boot brings. -->
-    <spring.version>7.0.11</spring.version>
+    <spring.version>7.1.1</spring.version>
     <publish.skip>true</publish.skip>
   </properties>
 

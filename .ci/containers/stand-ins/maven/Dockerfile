@@ -1,4 +1,4 @@
 FROM localhost/stand-in-system
 ENV JAVA_HOME=/opt/java/openjdk PATH=/opt/java/openjdk/bin:/usr/share/maven/bin:$PATH
 COPY jdk /opt/java/openjdk
-COPY conda/opt/maven /usr/share/maven
+COPY maven /usr/share/maven

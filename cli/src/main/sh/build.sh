@@ -10,7 +10,7 @@
 # shellcheck source=cli/src/main/sh/launch.sh
 . "$home/cli/src/main/sh/launch.sh"
 
-min_maven=3.8
+min_maven=3.10
 
 find_maven() {
     for candidate in \
@@ -29,7 +29,7 @@ find_maven() {
         major=${version%% *}
         minor=${version##* }
         [ -n "$version" ] || continue
-        if [ "$major" -gt 3 ] || { [ "$major" -eq 3 ] && [ "$minor" -ge 8 ]; }; then
+        if [ "$major" -gt 3 ] || { [ "$major" -eq 3 ] && [ "$minor" -ge 10 ]; }; then
             printf '%s\n' "$candidate"
             return 0
         fi
@@ -42,7 +42,7 @@ no_maven() {
     if on_macos; then
         die "Install it, for example:  brew install maven"
     else
-        die "Install it, for example:  apt-get install maven   (Debian, Ubuntu)"
+        die "Install it, for example:  sdk install maven   (SDKMAN)"
     fi
 }
 

@@ -5,7 +5,7 @@
 #
 # shellcheck shell=sh disable=SC2119,SC2120,SC2154,SC3067  # the caller sets these variables; dash, bash and BusyBox have test -O
 
-min_java=17
+min_java=25
 
 say() { printf '%s\n' "$*" >&2; }
 
@@ -20,7 +20,7 @@ esac
 
 on_macos() { [ "$(uname -s)" = Darwin ]; }
 
-# Prints the feature release: 17 for "17.0.1", 8 for "1.8.0". Prints nothing if the argument is not a JVM.
+# Prints the feature release: 25 for "25.0.1", 8 for "1.8.0". Prints nothing if the argument is not a JVM.
 java_version() {
     # Reading the release file saves starting a JVM. A wrapper script has no such file.
     binary=$(readlink -f "$1" 2>/dev/null) || binary=$1
@@ -94,7 +94,7 @@ no_java() {
     if on_macos; then
         die "Install one, for example:  brew install openjdk"
     else
-        die "Install one, for example:  apt-get install openjdk-17-jdk-headless   (Debian, Ubuntu)"
+        die "Install one, for example:  apt-get install openjdk-25-jdk-headless   (Debian, Ubuntu)"
     fi
 }
 
@@ -233,12 +233,9 @@ launch() {
         run | console) options='-Xmx512m -XX:+ExitOnOutOfMemoryError' ;;
         *) options='-Xmx512m -XX:+UseSerialGC -XX:TieredStopAtLevel=1' ;;
     esac
-    # Newer JVMs warn about RocksDB's native library and Kafka's use of Unsafe to unmap files, unless these are allowed.
+    # The JVM warns about RocksDB's native library and Kafka's use of Unsafe to unmap files, unless these are allowed.
     native_access=--enable-native-access=ALL-UNNAMED
-    options="$options $native_access"
-    if [ "$version" -ge 23 ]; then
-        options="$options --sun-misc-unsafe-memory-access=allow"
-    fi
+    options="$options $native_access --sun-misc-unsafe-memory-access=allow"
     # Tailrace replaces some final fields of Kafka's clients.
     if [ "$version" -ge 26 ]; then
         options="$options --enable-final-field-mutation=ALL-UNNAMED"

@@ -49,7 +49,7 @@ class LaunchTest {
 
     /** A JVM does not start with an option that it does not know. */
     @ParameterizedTest
-    @CsvSource({"17, false", "25, false", "26, true"})
+    @CsvSource({"25, false", "26, true"})
     void allowsFinalFieldMutationOnlyWhereJavaKnowsTheOption(int version, boolean isAllowed) throws Exception {
         String script = "find_java() { echo %d echo; }; lib=/lib; launch run".formatted(version);
 

@@ -44,7 +44,7 @@ public final class TerminalWriter extends PrintWriter {
                 .orElse(usual);
     }
 
-    /** Java 17 cannot ask for the size itself. stty measures its standard input, which is therefore our output. */
+    /** Java cannot ask for the size itself. stty measures its standard input, which is therefore our output. */
     private static String askStty() {
         ProcessBuilder stty = new ProcessBuilder("/bin/sh", "-c", "stty size <&1 >&2")
                 .redirectOutput(ProcessBuilder.Redirect.INHERIT);

@@ -19,11 +19,11 @@ public final class TextWidth {
 
     private static final Pattern INVISIBLE = Pattern.compile("[\\p{Mn}\\p{Me}\\p{Cf}]");
 
-    /** Java 17 has neither Unicode's East Asian width nor its emoji properties. FE0F turns a symbol into an emoji. */
+    /** Java lacks Unicode's East Asian width. FE0F turns a symbol into an emoji. */
     private static final Pattern WIDE = Pattern.compile("[\\u1100-\\u115F\\u2E80-\\uA4CF\\uA960-\\uA97F\\uAC00-\\uD7A3"
             + "\\uF900-\\uFAFF\\uFE0F-\\uFE19\\uFE30-\\uFE6F\\uFF01-\\uFF60\\uFFE0-\\uFFE6"
             + "\\x{1F18E}-\\x{1FAFF}\\x{20000}-\\x{3FFFD}"
-            + "⌚⌛⏩-⏬⏰⏳◽◾☔☕♈-♓♿⚓⚡⚪⚫⚽⚾⛄⛅⛎⛔⛪⛲⛳⛵⛺⛽✅✊✋✨❌❎❓-❕❗➕-➗➰➿⬛⬜⭐⭕]");
+            + "\\p{IsEmoji_Presentation}]");
 
     /** A suggested command counts as one word, because a shell would run its first half without the later options. */
     private static final Pattern SPACED_WORD =

@@ -59,7 +59,7 @@ final class NetworkFailure {
     /** The receiver has answered, so it has got the request. */
     private static final List<Cause> INVALID_ANSWERS = List.of(
             cause(ProtocolException.class, "not HTTP, or too many headers"),
-            // Java 17 throws this for a Content-Length that is no number.
+            // The client throws this for a Content-Length that is no number.
             cause(NumberFormatException.class, "not HTTP, or too many headers"));
 
     private NetworkFailure() {}

@@ -64,11 +64,6 @@ final class WebhookClient {
 
     private static final String RESTRICTED_HEADERS_PROPERTY = "jdk.httpclient.allowRestrictedHeaders";
 
-    private static final String KEEP_ALIVE_PROPERTY = "jdk.httpclient.keepalive.timeout";
-
-    /** Load balancers and firewalls silently drop connections after a few idle minutes; Java 17 would keep them for 20. */
-    private static final String KEEP_ALIVE_SECONDS = "30";
-
     private final URI uri;
     private final WebhookConfig config;
     private final HostResolver resolver;
@@ -162,14 +157,8 @@ final class WebhookClient {
         }
     }
 
-    /**
-     * Allows the {@code Host} header in the JVM's HTTP client, and shortens its keep-alive timeout unless one is set.
-     * The client reads these system properties only on first use.
-     */
+    /** Allows the {@code Host} header in the JVM's HTTP client, which reads that system property only on first use. */
     static void setSystemProperties() {
-        if (System.getProperty(KEEP_ALIVE_PROPERTY) == null) {
-            System.setProperty(KEEP_ALIVE_PROPERTY, KEEP_ALIVE_SECONDS);
-        }
         String allowedHeaders = System.getProperty(RESTRICTED_HEADERS_PROPERTY, "");
         if (Stream.of(allowedHeaders.split(",", -1))
                 .noneMatch(name -> name.strip().toLowerCase(Locale.ROOT).equals("host"))) {
@@ -294,8 +283,7 @@ final class WebhookClient {
 
         /**
          * Completes the future of {@code sendAsync} before the client does. The client would do it in the common pool,
-         * which the application may keep busy, and which Java 17 and 21 replace by a thread for each task on two
-         * processors. For a future that is already complete, it submits no task.
+         * which the application may keep busy. For a future that is already complete, it submits no task.
          *
          * @param sent yields that future, because the answer can arrive before {@code sendAsync} has returned
          */

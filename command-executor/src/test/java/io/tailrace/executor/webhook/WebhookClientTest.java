@@ -353,11 +353,6 @@ class WebhookClientTest {
     }
 
     @Test
-    void setsShortKeepAliveTimeout() {
-        assertThat(System.getProperty("jdk.httpclient.keepalive.timeout")).isEqualTo("30");
-    }
-
-    @Test
     void alternatesIpv4AndIpv6Addresses() throws Exception {
         InetAddress[] all = new InetAddress[6];
         for (int i = 0; i < 3; i++) {

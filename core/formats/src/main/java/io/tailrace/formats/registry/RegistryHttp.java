@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  * configured addresses. Thread-safe.
  *
  * <p>It does not use {@code java.net.http}: the first use of that client fixes the headers that webhooks may set in
- * this JVM, and Java 17 cannot close it.
+ * this JVM.
  */
 final class RegistryHttp {
 

@@ -1,6 +1,5 @@
 package io.tailrace.formats.schema;
 
-import com.fasterxml.jackson.core.io.NumberOutput;
 import com.fasterxml.jackson.databind.JsonNode;
 import java.math.BigDecimal;
 import java.math.MathContext;
@@ -65,13 +64,13 @@ public final class Numbers {
         return Double.isFinite(nearest) ? OptionalDouble.of(nearest) : OptionalDouble.empty();
     }
 
-    /** Returns the shortest decimal of a finite double, which {@code Double.toString} of JDK 17 does not always. */
+    /** Returns the shortest decimal of a finite double. */
     public static String text(double value) {
-        return NumberOutput.toString(value, true);
+        return String.valueOf(value);
     }
 
     public static String text(float value) {
-        return NumberOutput.toString(value, true);
+        return String.valueOf(value);
     }
 
     /** Parses a JSON number; null if it has more than {@link Limits#DIGITS}. */

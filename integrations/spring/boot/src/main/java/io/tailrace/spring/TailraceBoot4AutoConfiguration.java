@@ -43,6 +43,7 @@ public class TailraceBoot4AutoConfiguration {
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnClass(KafkaConnectionDetails.class)
     static class KafkaConfiguration {
+        @SuppressWarnings("removal") // Boot 4.0 and 4.1 lack the replacement.
         @Bean
         @Order(0)
         ConfigCustomizer tailraceKafkaConnection(

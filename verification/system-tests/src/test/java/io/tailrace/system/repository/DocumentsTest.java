@@ -250,7 +250,7 @@ class DocumentsTest {
         Files.writeString(source, className.reset().find() ? sample : asClass(sample));
         DiagnosticCollector<JavaFileObject> found = new DiagnosticCollector<>();
         List<String> options = List.of(
-                "-proc:none", "--release", "17", "-sourcepath", directory.toString(), "-d", directory.toString());
+                "-proc:none", "--release", "25", "-sourcepath", directory.toString(), "-d", directory.toString());
         COMPILER.getTask(null, files, found, options, null, files.getJavaFileObjects(source))
                 .call();
         return found.getDiagnostics().stream()

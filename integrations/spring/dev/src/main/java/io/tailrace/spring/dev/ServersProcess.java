@@ -126,11 +126,8 @@ final class ServersProcess implements AutoCloseable {
                 "-XX:ReservedCodeCacheSize=128m",
                 "-XX:MetaspaceSize=128m",
                 "--enable-native-access=ALL-UNNAMED",
-                "-Dfile.encoding=UTF-8",
+                "--sun-misc-unsafe-memory-access=allow",
                 "-D" + NestedJars.CACHE_PROPERTY + "=" + NestedJars.cache()));
-        if (Runtime.version().feature() >= 23) {
-            command.add("--sun-misc-unsafe-memory-access=allow");
-        }
         if (Runtime.version().feature() >= 26) {
             command.add("--enable-final-field-mutation=ALL-UNNAMED");
         }
