@@ -219,6 +219,13 @@ enum GrowthItem {
         }
     },
 
+    MANY_DEAD_LETTERS("dead letters", 50_000, 500_000) {
+        @Override
+        void measure(GrowthTrial trial, int size) throws Exception {
+            InstallationLines.manyDeadLetters(trial, size);
+        }
+    },
+
     NAMES("names of each kind", 500, 5_000) {
         @Override
         void measure(GrowthTrial trial, int size) throws Exception {

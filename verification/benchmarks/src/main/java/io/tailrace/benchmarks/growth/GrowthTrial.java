@@ -72,7 +72,9 @@ final class GrowthTrial {
         }
         new ObjectMapper().writeValue(configFile.toFile(), config.root());
         item.measure(this, size);
-        setup.clearBacklog();
+        // An active slot would prevent the drop. The tables stay full, because a TRUNCATE records the id of each
+        // command.
+        setup.dropSlot();
         server.execute("DROP DATABASE " + database.name() + " WITH (FORCE)");
         return figures;
     }

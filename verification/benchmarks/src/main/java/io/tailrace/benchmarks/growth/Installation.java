@@ -4,6 +4,7 @@ import io.tailrace.benchmarks.contender.CommandWork;
 import io.tailrace.benchmarks.contender.TailracePipeline;
 import io.tailrace.benchmarks.harness.BenchmarkTopics;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.embedded.harness.SqlRunner;
 import io.tailrace.embedded.harness.Wait;
 import io.tailrace.executor.handler.CommandContext;
 import io.tailrace.executor.handler.CommandHandler;
@@ -11,18 +12,18 @@ import io.tailrace.executor.handler.EventContext;
 import io.tailrace.executor.handler.EventHandler;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.handler.Result;
+import java.io.IOException;
+import java.io.OutputStream;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.postgresql.PGConnection;
+import org.postgresql.copy.PGCopyOutputStream;
 
 /**
  * A service of a given {@link Shape}, with engine, router and executor in this JVM and with the default settings. Each
@@ -40,7 +41,8 @@ final class Installation implements AutoCloseable {
     private static final String OLD_ROWS = """
             (SELECT n, at, overlay(lpad(to_hex(micros / 1000), 12, '0') || '7000' || '8' || lpad(to_hex(n), 15, '0')
                     PLACING '%3$s' FROM 18)::uuid AS id
-                FROM generate_series(1, %1$s) n, LATERAL (SELECT %2$s + n * (518400000000 / %1$s) AS micros) m,
+                FROM (SELECT generate_series(1, %1$s) AS n) numbers,
+                    LATERAL (SELECT %2$s + n * (518400000000 / %1$s) AS micros) m,
                     LATERAL (SELECT to_timestamp(micros / 1e6::float8) AS at) t) old""";
 
     final Shape shape;
@@ -72,35 +74,27 @@ final class Installation implements AutoCloseable {
     /** Writes finished rows and schedules, before the start. The engine never sees them, so Kafka lacks their records. */
     void writeHistory(int commands) throws Exception {
         String rest = "'order-' || n / 5, 'tenant-' || n %% %s, (%s)::json".formatted(shape.tenants, shape.payload);
-        List<String> inserts = new ArrayList<>(List.of("""
-                INSERT INTO tailrace.internal_command
-                    (id, command_name, ordering_key, tenant_id, payload, run_at, created_at, completed_at, status)
-                SELECT id, %s, %s, at, at, at, 'COMPLETED' FROM %s""".formatted(commandName(), rest, oldRows(commands, 'c'))));
-        inserts.add("""
-                INSERT INTO tailrace.outbox (id, event_name, ordering_key, tenant_id, payload, occurred_at)
-                SELECT id, %s, %s, at FROM %s""".formatted(eventName(), rest, oldRows(shape.events, 'e')));
-        inserts.add("""
-                INSERT INTO tailrace.delivery (subscription, event_id, event_name, source, ordering_key, created_at, completed_at, status)
-                SELECT 'team-' || n %% %s, id, %s, '%s', 'order-' || n / 5, at, at, 'COMPLETED' FROM %s""".formatted(
-                Math.max(1, shape.subscriptions), eventName(), trial.config().ceSource(), oldRows(shape.events, 'e')));
         trial.sql.execute(
                 "ALTER TABLE tailrace.outbox DISABLE TRIGGER USER",
                 "ALTER TABLE tailrace.internal_command DISABLE TRIGGER USER");
-        ExecutorService writers = Executors.newCachedThreadPool();
-        try {
-            List<Future<?>> writes = new ArrayList<>();
-            for (String insert : inserts) {
-                writes.add(writers.submit(() -> {
-                    trial.sql.execute(insert, "VACUUM ANALYZE " + insert.split("\\s+", 4)[2]);
-                    return insert;
-                }));
-            }
-            for (Future<?> write : writes) {
-                write.get();
-            }
-        } finally {
-            writers.shutdown();
-        }
+        load(
+                "internal_command",
+                "id, command_name, ordering_key, tenant_id, payload, run_at, created_at, completed_at, status",
+                "SELECT id, %s, %s, at, at, at, 'COMPLETED' FROM %s"
+                        .formatted(commandName(), rest, oldRows(commands, 'c')));
+        load(
+                "outbox",
+                "id, event_name, ordering_key, tenant_id, payload, occurred_at",
+                "SELECT id, %s, %s, at FROM %s".formatted(eventName(), rest, oldRows(shape.events, 'e')));
+        load(
+                "delivery",
+                "subscription, event_id, event_name, source, ordering_key, created_at, completed_at, status",
+                "SELECT 'team-' || n %% %s, id, %s, '%s', 'order-' || n / 5, at, at, 'COMPLETED' FROM %s"
+                        .formatted(
+                                Math.max(1, shape.subscriptions),
+                                eventName(),
+                                trial.config().ceSource(),
+                                oldRows(shape.events, 'e')));
         trial.sql.execute(trial.sql
                 .texts("SELECT statement FROM tailrace.trigger_repairs()")
                 .toArray(String[]::new));
@@ -109,6 +103,27 @@ final class Installation implements AutoCloseable {
         trial.sql.execute("""
                 SELECT tailrace.declare_schedule('customer-' || n, 'job-0', cron => '0 0 1 1 *', payload => '{}')
                 FROM generate_series(1, %s) n""".formatted(shape.schedules));
+    }
+
+    /**
+     * Fills an empty table. One session computes the rows while another stores them. COPY logs whole pages instead of
+     * single rows, and FREEZE leaves the pages as a vacuum would, without writing them a second time.
+     */
+    private void load(String table, String columns, String query) throws SQLException, IOException {
+        try (Connection from = trial.sql.connect();
+                Connection to = trial.sql.connect()) {
+            to.setAutoCommit(false);
+            // FREEZE requires this in its transaction.
+            SqlRunner.execute(to, "TRUNCATE tailrace." + table);
+            String copy = "COPY tailrace.%s (%s) FROM STDIN (FORMAT binary, FREEZE)".formatted(table, columns);
+            try (OutputStream rows = new PGCopyOutputStream(to.unwrap(PGConnection.class), copy)) {
+                from.unwrap(PGConnection.class)
+                        .getCopyAPI()
+                        .copyOut("COPY (%s) TO STDOUT (FORMAT binary)".formatted(query), rows);
+            }
+            to.commit();
+        }
+        trial.sql.execute("VACUUM ANALYZE tailrace." + table);
     }
 
     private String oldRows(int count, char table) {
@@ -137,6 +152,12 @@ final class Installation implements AutoCloseable {
         insert(COMMANDS, commandName(), "'" + BAD_KEY + "' || n", third);
         insert(EVENTS, "'Not a name'", "'invalid-' || n", shape.deadLetters - third - events * shape.subscriptions);
         trial.await(pipeline, "tailrace.router.dead.letters", shape.deadLetters);
+    }
+
+    /** Waits until the events are dead letters. There must be no others. */
+    void writeInvalidEvents(int events) throws SQLException {
+        insert(EVENTS, "'Not a name'", "'invalid-' || n", events);
+        trial.await(pipeline, "tailrace.router.dead.letters", events);
     }
 
     /** Inserts rows in one transaction. The name and the key are SQL expressions of the row's number {@code n}. */

@@ -2,6 +2,7 @@ package io.tailrace.benchmarks.growth;
 
 import io.micrometer.core.instrument.Timer;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.tailrace.benchmarks.contender.TailracePipeline;
 import io.tailrace.embedded.harness.Wait;
 import io.tailrace.operations.upkeep.Rhythm;
 import io.tailrace.operations.upkeep.Upkeep;
@@ -109,6 +110,23 @@ final class InstallationLines {
             for (String verb : List.of("status", "commands list")) {
                 operator.measureVerb(verb, verb);
             }
+        }
+    }
+
+    /** All are in one topic, and each stops a key of its own. */
+    static void manyDeadLetters(GrowthTrial trial, int letters) throws Exception {
+        Installation service = new Installation(trial, new Shape(trial, 0).tenants(5_000));
+        try (service;
+                Operator operator = new Operator(trial, service.settings)) {
+            service.start();
+            trial.measure("write the dead letters", () -> service.writeInvalidEvents(letters));
+            for (String verb : List.of("status", "dlq groups")) {
+                operator.measureVerb(verb, verb);
+            }
+            operator.measurePage("/", "");
+        }
+        try (TailracePipeline restarted = trial.pipeline(service.settings)) {
+            trial.measureStart("restart until the gauges count all", restarted, "tailrace.dead.letters", letters);
         }
     }
 

@@ -59,6 +59,11 @@ public record DatabaseSetup(BenchmarkDatabase database, OutboxKind outbox, SqlRu
         }
     }
 
+    /** Drops the contender's slot, and ends the session that still reads it. */
+    public void dropSlot() throws SQLException {
+        dropSlot(slot());
+    }
+
     private String templateSlot() {
         return "begin_" + database.name();
     }
