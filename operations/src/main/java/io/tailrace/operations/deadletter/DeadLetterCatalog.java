@@ -1,8 +1,8 @@
 package io.tailrace.operations.deadletter;
 
+import io.tailrace.operations.deadletter.DeadLetterGroups.Cause;
 import java.time.Instant;
 import java.util.AbstractList;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
@@ -11,7 +11,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.RandomAccess;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 
 /**
  * The dead letters of one channel at one time, with their headers parsed for fast filtering and grouping. It remembers
@@ -41,18 +40,12 @@ public final class DeadLetterCatalog extends AbstractList<DeadLetter> implements
     }
 
     /** How many dead letters of a group belong to one tenant. */
-    public record TenantCount(String tenant, int count) {
-
-        private static final Comparator<TenantCount> LARGEST_FIRST =
-                Comparator.comparingInt(TenantCount::count).reversed().thenComparing(TenantCount::tenant);
-    }
+    public record TenantCount(String tenant, int count) {}
 
     private final List<DeadLetter> origin;
     private final List<Entry> entries;
     private final Map<DeadLetterFilter, List<DeadLetter>> lists = new LinkedHashMap<>(16, 0.75f, true);
     private final Map<DeadLetterFilter, List<Group>> groups = new LinkedHashMap<>(16, 0.75f, true);
-
-    private record Cause(String name, String reason, String errorId) {}
 
     private record Entry(
             DeadLetter letter,
@@ -172,29 +165,9 @@ public final class DeadLetterCatalog extends AbstractList<DeadLetter> implements
     }
 
     private static List<Group> group(List<Entry> selected) {
-        return selected.stream()
-                .collect(Collectors.groupingBy(Entry::cause, LinkedHashMap::new, Collectors.toList()))
-                .values()
-                .stream()
-                .map(DeadLetterCatalog::summarize)
-                .sorted(Comparator.comparingInt(Group::count).reversed())
-                .toList();
-    }
-
-    private static Group summarize(List<Entry> members) {
-        Entry latest = members.get(0);
-        Instant first = latest.lastFailure();
-        Map<String, Integer> counts = new HashMap<>();
-        for (Entry entry : members) {
-            latest = entry.lastFailure().isBefore(latest.lastFailure()) ? latest : entry;
-            first = entry.lastFailure().isBefore(first) ? entry.lastFailure() : first;
-            entry.tenant().ifPresent(tenant -> counts.merge(tenant, 1, Integer::sum));
-        }
-        List<TenantCount> tenants = counts.entrySet().stream()
-                .map(each -> new TenantCount(each.getKey(), each.getValue()))
-                .sorted(TenantCount.LARGEST_FIRST)
-                .toList();
-        return new Group(latest.letter(), members.size(), first, latest.lastFailure(), tenants);
+        DeadLetterGroups all = new DeadLetterGroups();
+        selected.forEach(entry -> all.add(entry.letter(), entry));
+        return all.largestFirst();
     }
 
     private List<Entry> select(DeadLetterFilter filter) {

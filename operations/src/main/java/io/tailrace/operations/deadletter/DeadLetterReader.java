@@ -6,9 +6,11 @@ import io.tailrace.broker.read.CompactedTopicReader;
 import io.tailrace.broker.read.CompactedTopicReader.LatestRecord;
 import io.tailrace.broker.read.RecordFetcher;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.operations.deadletter.DeadLetterCatalog.Group;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -53,6 +55,35 @@ public final class DeadLetterReader {
     /** Returns the selected dead letters without payloads and stack traces. */
     public List<DeadLetter> listWithoutPayloads(DeadLetterFilter filter) {
         return select(indexed().orElseGet(() -> scan(filter)), filter);
+    }
+
+    /** Groups the selected dead letters, largest group first. */
+    public List<Group> groups(DeadLetterFilter filter) {
+        // A limit selects by the replay order, which needs all dead letters in memory.
+        Optional<List<DeadLetter>> letters =
+                filter.limit() < Integer.MAX_VALUE ? Optional.of(listWithoutPayloads(filter)) : indexed();
+        return letters.map(all ->
+                        DeadLetterCatalog.EMPTY.updatedTo(select(all, filter)).groups(DeadLetterFilter.ALL))
+                .orElseGet(() -> scanGroups(filter));
+    }
+
+    /** Reads the topic twice, so that a dead letter takes no more memory than its id and its position. */
+    private List<Group> scanGroups(DeadLetterFilter filter) {
+        record Position(int partition, long offset) {}
+        Predicate<DeadLetter> matcher = filter.matcher();
+        Set<Position> selected =
+                new HashSet<>(read(letter -> Optional.of(new Position(letter.partition(), letter.offset()))
+                                .filter(any -> matcher.test(letter)))
+                        .live((position, key) -> position));
+        DeadLetterSummarizer summarizer = new DeadLetterSummarizer();
+        DeadLetterGroups groups = new DeadLetterGroups();
+        topic.scan(partition -> true, READ_TIMEOUT, record -> {
+            if (selected.contains(new Position(record.partition(), record.offset()))) {
+                DeadLetter letter = summarizer.summarize(DeadLetter.of(channel, LatestRecord.of(record)));
+                groups.add(letter, letter);
+            }
+        });
+        return groups.largestFirst();
     }
 
     /** Fetches the complete records, by letter id. Omits those that compaction has removed since the listing. */

@@ -104,9 +104,7 @@ public final class DeadLetterAdmin {
 
     /** Groups the selected dead letters, largest group first. */
     public List<Group> groups(String channel, DeadLetterFilter filter) {
-        return DeadLetterCatalog.EMPTY
-                .updatedTo(listWithoutPayloads(channel, filter))
-                .groups(DeadLetterFilter.ALL);
+        return reader(channel).groups(filter);
     }
 
     /**

@@ -5,6 +5,7 @@ import static java.util.stream.Collectors.mapping;
 import static java.util.stream.Collectors.toList;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.tuple;
 
 import io.tailrace.broker.client.ClientSettings;
 import io.tailrace.contract.config.TailraceConfig;
@@ -13,6 +14,7 @@ import io.tailrace.contract.record.Bytes;
 import io.tailrace.operations.DeadLetterFixture;
 import io.tailrace.operations.deadletter.DeadLetter;
 import io.tailrace.operations.deadletter.DeadLetterCatalog;
+import io.tailrace.operations.deadletter.DeadLetterCatalog.Group;
 import io.tailrace.operations.deadletter.DeadLetterFilter;
 import io.tailrace.operations.replay.Replay.ActionReport;
 import io.tailrace.operations.replay.Replay.Completion;
@@ -120,6 +122,28 @@ class DeadLetterAdminTest {
                 .isEqualTo(groups.get(0).latest())
                 .isNotSameAs(groups.get(0).latest());
         assertThatThrownBy(() -> small.catalog(Topics.EVENTS)).hasMessageContaining("do not fit in memory");
+    }
+
+    @Test
+    void groupsAreTheSameWithoutAnIndex() {
+        dlq.addEvents(10, 1);
+        dlq.addMalformed(Topics.EVENTS, "unreadable", "capture");
+        dlq.addEvent(9, "key-0");
+        String topic = config.topicNames().deadLetters(Topics.EVENTS);
+        dlq.write(List.of(new ProducerRecord<>(topic, Bytes.utf8("row-3").array(), null)));
+        DeadLetterAdmin small = new DeadLetterAdmin(config, 3_000);
+
+        for (DeadLetterFilter filter : List.of(
+                DeadLetterFilter.ALL,
+                DeadLetterFilter.ALL.withLimit(4),
+                DeadLetterFilter.ofRows(Set.of("row-2", "row-3", "unreadable")))) {
+            assertThat(small.groups(Topics.EVENTS, filter))
+                    .isNotEmpty()
+                    .extracting(Group::count, Group::first, Group::last, Group::tenants)
+                    .containsExactlyInAnyOrderElementsOf(deadLetters.groups(Topics.EVENTS, filter).stream()
+                            .map(group -> tuple(group.count(), group.first(), group.last(), group.tenants()))
+                            .toList());
+        }
     }
 
     @Test
