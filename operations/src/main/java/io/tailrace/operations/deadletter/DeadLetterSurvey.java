@@ -220,10 +220,18 @@ public final class DeadLetterSurvey {
                             .mapToLong(channel -> channel.found.size())
                             .sum();
                     open.removeIf(channel -> channel.isSettled() || (found >= enough && channel.found.size() > 0));
-                    // Aims just past enough, because each round reads the records of the last one again.
-                    window *= Math.min(MAX_GROWTH, Math.max(2, enough / Math.max(1, found) + 1));
+                    window *= growth(found, enough);
                 }
             }
+        }
+
+        /**
+         * Each round reads the records of the last one again. So this aims a tenth past enough, and if that takes two more
+         * rounds, the first is the short one.
+         */
+        private static long growth(long found, int enough) {
+            long needed = (enough + enough / 10) / Math.max(1, found) + 1;
+            return Math.min(MAX_GROWTH, Math.max(2, needed > MAX_GROWTH ? Math.ceilDiv(needed, MAX_GROWTH) : needed));
         }
 
         private void readEnds(TopicScanner scanner, List<Channel> channels, long window) {

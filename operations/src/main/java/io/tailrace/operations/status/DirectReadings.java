@@ -33,7 +33,10 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.kafka.clients.admin.Admin;
 
-/** Supplies a verdict with what a {@link StatusReport} holds, and reads the rest from the servers, once. Not thread-safe. */
+/**
+ * Supplies a verdict with what a {@link StatusReport} holds, and reads the rest from the servers, once. The constructor
+ * starts the longer reads side by side. Not thread-safe.
+ */
 public final class DirectReadings implements Readings {
 
     private static final Duration HISTORY = Duration.ofMinutes(5);
@@ -44,7 +47,9 @@ public final class DirectReadings implements Readings {
     private final Function<SourceConfig, List<String>> refusals;
     private final Optional<TooFewBrokers> tooFewBrokers;
     private final Clock clock;
-    private final RowTracer tracer;
+    private final Supplier<Reading<KafkaProgress>> progress;
+    private final Supplier<Reading<Optional<History>>> history;
+    private final Map<String, Supplier<Reading<WaitingKey.Listing>>> tableKeys = new HashMap<>();
     private final Map<List<?>, Reading<?>> kept = new HashMap<>();
 
     /** @param refusals gives the reasons why a source's engine would not start */
@@ -60,7 +65,18 @@ public final class DirectReadings implements Readings {
         this.refusals = refusals;
         this.tooFewBrokers = tooFewBrokers;
         this.clock = clock;
-        this.tracer = new RowTracer(config, new DeadLetterAdmin(config), OperatorDatabase::new);
+        RowTracer tracer = new RowTracer(config, new DeadLetterAdmin(config), OperatorDatabase::new);
+        for (SourceConfig source : config.sources()) {
+            tableKeys.put(
+                    source.name(),
+                    Reading.start(status(source).slot().error(), () -> tracer.tableKeys(source, Optional.empty())));
+        }
+        this.progress = Reading.start(report.lags().error(), () -> withWatch(KafkaWatch::progress));
+        this.history = Reading.start(
+                report.lags().error(),
+                () -> config.topics().history()
+                        ? Optional.of(new HistoryReader(config, clock).last(HISTORY))
+                        : Optional.empty());
     }
 
     @Override
@@ -69,22 +85,21 @@ public final class DirectReadings implements Readings {
     }
 
     @Override
+    @SuppressWarnings("unchecked") // A key names its read, and so its type.
     public <T> Reading<T> fromDatabase(SourceConfig source, List<?> key, Function<OperatorDatabase, T> read) {
-        return once(
+        return (Reading<T>) kept.computeIfAbsent(
                 List.of(source.name(), key),
-                () -> Reading.attempt(status(source).slot().error(), () -> read.apply(new OperatorDatabase(source))));
+                any -> Reading.attempt(status(source).slot().error(), () -> read.apply(new OperatorDatabase(source))));
     }
 
     @Override
     public Reading<KafkaProgress> progress() {
-        return once(List.of("progress"), () -> fromKafka(() -> withWatch(KafkaWatch::progress)));
+        return progress.get();
     }
 
     @Override
     public Reading<Optional<History>> history() {
-        return fromKafka(() -> config.topics().history()
-                ? Optional.of(new HistoryReader(config, clock).last(HISTORY))
-                : Optional.empty());
+        return history.get();
     }
 
     @Override
@@ -104,7 +119,7 @@ public final class DirectReadings implements Readings {
 
     @Override
     public Reading<WaitingKey.Listing> tableKeys(SourceConfig source) {
-        return fromDatabase(source, List.of("keys"), any -> tracer.tableKeys(source, Optional.empty()));
+        return Objects.requireNonNull(tableKeys.get(source.name())).get();
     }
 
     @Override
@@ -173,10 +188,5 @@ public final class DirectReadings implements Readings {
         try (KafkaWatch watch = new KafkaWatch(config, clock)) {
             return read.apply(watch);
         }
-    }
-
-    @SuppressWarnings("unchecked") // A key names its read, and so its type.
-    private <T> Reading<T> once(List<?> key, Supplier<Reading<T>> read) {
-        return (Reading<T>) kept.computeIfAbsent(key, any -> read.get());
     }
 }

@@ -1,9 +1,12 @@
 package io.tailrace.operations.status;
 
 import io.tailrace.broker.client.KafkaErrors;
+import io.tailrace.contract.Daemons;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.operations.OperationFailedException;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.kafka.common.KafkaException;
@@ -30,6 +33,23 @@ public record Reading<T>(Optional<T> value, Optional<String> error) {
         } catch (OperationFailedException | KafkaException | StartRefused e) {
             return failed(e.getMessage() + KafkaErrors.advice(e));
         }
+    }
+
+    /** Like {@link #attempt(Optional, Supplier)}, on a thread of its own. The result waits for that thread. */
+    static <T> Supplier<Reading<T>> start(Optional<String> earlierError, Supplier<T> read) {
+        var reading = CompletableFuture.supplyAsync(
+                () -> attempt(earlierError, read), task -> Daemons.start("tailrace-status-read", task));
+        return () -> {
+            try {
+                return reading.join();
+            } catch (CompletionException e) {
+                // The caller tells failures apart by their class.
+                if (e.getCause() instanceof Error error) {
+                    throw error;
+                }
+                throw e.getCause() instanceof RuntimeException cause ? cause : e;
+            }
+        };
     }
 
     /** Like {@link #map}, for a step that may fail as a read does. */

@@ -9,7 +9,6 @@ import io.tailrace.broker.read.CompactedTopicReader;
 import io.tailrace.broker.read.ScanLimit;
 import io.tailrace.broker.read.TopicScanner;
 import io.tailrace.broker.subscription.Enrollment;
-import io.tailrace.contract.Daemons;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;
@@ -38,7 +37,6 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.TreeMap;
-import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.kafka.clients.admin.Admin;
@@ -192,37 +190,34 @@ public final class StatusCollector {
      */
     public StatusReport collect(
             Function<TailraceConfig, Optional<String>> sourceProblem, Optional<String> kafkaProblem) {
-        List<CompletableFuture<SourceStatus>> started = new ArrayList<>();
+        var startedSurvey = Reading.start(kafkaProblem, () -> DeadLetterSurvey.read(config, clock));
+        List<Supplier<SourceStatus>> started = new ArrayList<>();
         for (TailraceConfig one : config.eachSource()) {
             started.add(source(one, sourceProblem.apply(one), kafkaProblem));
         }
         Reading<List<Lag>> lags = Reading.attempt(kafkaProblem, this::lags);
-        Reading<DeadLetterSurvey> survey = Reading.attempt(kafkaProblem, () -> DeadLetterSurvey.read(config, clock));
-        Map<String, Reading<DeadLetterSummary>> deadLetters = new TreeMap<>();
-        config.channels().forEach(channel -> deadLetters.put(channel, survey.attempt(all -> all.of(channel))));
         Reading<WaitingKey.Listing> eventKeys = Reading.attempt(
                 lags.error(), () -> new RowTracer(config, new DeadLetterAdmin(config)).eventKeys(Optional.empty()));
-        List<SourceStatus> sources =
-                started.stream().map(CompletableFuture::join).toList();
+        Reading<DeadLetterSurvey> survey = startedSurvey.get();
+        Map<String, Reading<DeadLetterSummary>> deadLetters = new TreeMap<>();
+        config.channels().forEach(channel -> deadLetters.put(channel, survey.attempt(all -> all.of(channel))));
+        List<SourceStatus> sources = started.stream().map(Supplier::get).toList();
         return new StatusReport(
                 sources, lags, deadLetters, eventKeys, StoppedKeyCount.read(config, sources, deadLetters, eventKeys));
     }
 
     /** Scans the command table on another thread, because that takes seconds in which Kafka can be read. */
-    private CompletableFuture<SourceStatus> source(
-            TailraceConfig one, Optional<String> problem, Optional<String> kafkaProblem) {
+    private Supplier<SourceStatus> source(TailraceConfig one, Optional<String> problem, Optional<String> kafkaProblem) {
         SourceConfig source = one.source();
         OperatorDatabase database = new OperatorDatabase(source);
-        var commands = CompletableFuture.supplyAsync(
-                () -> Reading.attempt(problem, new PendingCommands(source, database, SCAN_LIMIT)::survey),
-                task -> Daemons.start("tailrace-status-scan", task));
+        var commands = Reading.start(problem, new PendingCommands(source, database, SCAN_LIMIT)::survey);
         Reading<Optional<SlotState>> slot = Reading.attempt(problem, () -> slot(one, database));
         Reading<Optional<Position>> position = Reading.attempt(kafkaProblem, () -> position(one.slot()));
         Reading<Map<String, List<PauseAdmin.Pause>>> pauses = Reading.attempt(
                 problem,
                 () -> new TreeMap<>(PauseAdmin.byChannel(
                         source, KafkaProgress.executorChannels(one), database, OptionalInt.empty())));
-        return commands.thenApply(survey -> new SourceStatus(source.name(), slot, position, survey, pauses));
+        return () -> new SourceStatus(source.name(), slot, position, commands.get(), pauses);
     }
 
     /** Reads the replication slot of a source; empty if it does not exist. */

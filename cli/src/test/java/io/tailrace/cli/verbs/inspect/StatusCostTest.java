@@ -110,10 +110,12 @@ class StatusCostTest {
     private Cost cost(Stack stack, Path file) {
         long clients = census.created();
         long letters = lettersRead(stack);
-        Thread verb = Thread.currentThread();
+        // The verb's own threads inherit this, and those of other tests do not.
+        InheritableThreadLocal<Boolean> isVerb = new InheritableThreadLocal<>();
+        isVerb.set(true);
         AtomicLong statements = new AtomicLong();
         DRIVER.setFilter(line -> {
-            if (Thread.currentThread().equals(verb) && line.getMessage().contains("FE=> Execute")) {
+            if (isVerb.get() != null && line.getMessage().contains("FE=> Execute")) {
                 statements.incrementAndGet();
             }
             return false;
@@ -124,6 +126,7 @@ class StatusCostTest {
             assertThat(statements).hasPositiveValue();
             return new Cost(census.created() - clients, statements.get(), lettersRead(stack) - letters, out);
         } finally {
+            isVerb.remove();
             DRIVER.setLevel(null);
             DRIVER.setFilter(null);
         }

@@ -65,7 +65,7 @@ class BackgroundWorkRulesTest {
             entry("executor.WaitingPayloads", "tries a sample of the waiting commands once"),
             entry("executor.ExecutorPart", "closes the channels in parallel"),
             entry("runtime.parts.MultiSourcePart", "starts and closes the sources in parallel"),
-            entry("operations.status.StatusCollector", "scans the command table while it reads Kafka"),
+            entry("operations.status.Reading", "runs the independent reads of status side by side"),
             entry("operations.search.TableSearch", "scans the tables in parallel"),
             entry("cli.demo.DemoShop", "writes orders in parallel"),
             // Shutdown hooks, which the JVM takes as threads
