@@ -19,8 +19,9 @@ final class CommandReconciler {
 
     private static final int BATCH_ROWS = 1_000;
 
-    private static final String FIND = "SELECT r.id, r.status FROM %s r WHERE r.status IN ('PENDING', 'DEAD') ORDER BY "
-            + DueOrder.SORT_KEYS + ", r.id";
+    private static final String FIND =
+            "SELECT r.id, r.status, '%s' FROM %s r WHERE r.status IN ('PENDING', 'DEAD') ORDER BY " + DueOrder.SORT_KEYS
+                    + ", r.id";
 
     /**
      * A command without a place keeps its revision: its first record may still be on its way, and is ahead of newer
@@ -56,7 +57,8 @@ final class CommandReconciler {
     }
 
     Reconciliation.Counts run() {
-        UnfinishedRows rows = UnfinishedRows.read(database, findQuery());
+        UnfinishedRows rows =
+                UnfinishedRows.read(database, findQuery()).getOrDefault(Topics.COMMANDS, UnfinishedRows.NONE);
         Reconciliation.Counts counts =
                 new Reconciliation.Counts(Topics.COMMANDS, rows.pending(), rows.dead(), 0, 0, 0, 0);
         if (dryRun) {
@@ -71,7 +73,7 @@ final class CommandReconciler {
     }
 
     String findQuery() {
-        return FIND.formatted(table);
+        return FIND.formatted(Topics.COMMANDS, table);
     }
 
     /** Commits after each batch. */

@@ -47,9 +47,11 @@ final class InboxReconciler {
     /** Bounds the payloads in memory, and the advisory locks of a statement. */
     private static final int BATCH_ROWS = 100;
 
+    /** No index has the dead rows that do not stop their key, so this reads every row of the subscriptions. */
     private static final String FIND = """
-            SELECT event_id, status FROM %s
-            WHERE subscription = ? AND source = ? AND status IN ('PENDING', 'DEAD') AND place IS NOT NULL AND raw_offset IS NOT NULL
+            SELECT event_id, status, subscription FROM %s
+            WHERE subscription = ANY (?::text[]) AND source = ? AND status IN ('PENDING', 'DEAD')
+                AND place IS NOT NULL AND raw_offset IS NOT NULL
             ORDER BY place""";
 
     private static final String SELECT =
@@ -94,6 +96,7 @@ final class InboxReconciler {
 
     private final TailraceConfig config;
     private final SubscriptionConfig subscription;
+    private final List<UUID> unfinished;
     private final boolean dryRun;
     private final TableNames tables;
     private final String inbox;
@@ -105,12 +108,40 @@ final class InboxReconciler {
     private long unreadable;
     private long scrubbed;
 
-    InboxReconciler(TailraceConfig config, SubscriptionConfig subscription, boolean dryRun) {
+    private InboxReconciler(
+            TailraceConfig config, SubscriptionConfig subscription, List<UUID> unfinished, boolean dryRun) {
         this.config = config;
         this.subscription = subscription;
+        this.unfinished = unfinished;
         this.dryRun = dryRun;
         this.tables = config.source().tables();
         this.inbox = tables.qualified(TableNames.DELIVERY);
+    }
+
+    static InboxReconciler of(TailraceConfig config, SubscriptionConfig subscription, boolean dryRun) {
+        return of(config, List.of(subscription), dryRun).get(0);
+    }
+
+    /**
+     * Finds the unfinished rows of all subscriptions in one scan of the inbox. A row that is opened later was not lost, and
+     * one that finishes meanwhile is left out when its batch is read again.
+     */
+    static List<InboxReconciler> of(TailraceConfig config, List<SubscriptionConfig> subscriptions, boolean dryRun) {
+        if (subscriptions.isEmpty()) {
+            return List.of();
+        }
+        Map<String, UnfinishedRows> rows = UnfinishedRows.read(
+                new OperatorDatabase(config.source()),
+                FIND.formatted(config.source().tables().qualified(TableNames.DELIVERY)),
+                subscriptions.stream().map(SubscriptionConfig::name).toArray(String[]::new),
+                config.ceSource());
+        return subscriptions.stream()
+                .map(each -> new InboxReconciler(
+                        config,
+                        each,
+                        rows.getOrDefault(each.name(), UnfinishedRows.NONE).ids(),
+                        dryRun))
+                .toList();
     }
 
     /**
@@ -118,11 +149,9 @@ final class InboxReconciler {
      */
     Reconciliation.Counts run(Optional<TimeWindow> window) {
         OperatorDatabase database = new OperatorDatabase(config.source());
-        UnfinishedRows rows =
-                UnfinishedRows.read(database, FIND.formatted(inbox), subscription.name(), config.ceSource());
         return database.call("sending events again", connection -> {
             try (RedeliveryWriter writer = new RedeliveryWriter(config, subscription.name())) {
-                sendUnfinished(connection, rows.ids(), writer);
+                sendUnfinished(connection, writer);
                 if (window.isPresent()) {
                     sendUnhandled(connection, window.get(), writer);
                 }
@@ -135,12 +164,10 @@ final class InboxReconciler {
     /** Returns the pending and dead rows whose events could not be sent again. */
     List<UUID> withoutPayload() {
         OperatorDatabase database = new OperatorDatabase(config.source());
-        UnfinishedRows open =
-                UnfinishedRows.read(database, FIND.formatted(inbox), subscription.name(), config.ceSource());
         return database.call("loading the unfinished events", connection -> {
             List<UUID> lost = new ArrayList<>();
             try (InboxEventLoader loader = new InboxEventLoader(config)) {
-                for (List<UUID> batch : UnfinishedRows.batches(open.ids(), BATCH_ROWS)) {
+                for (List<UUID> batch : UnfinishedRows.batches(unfinished, BATCH_ROWS)) {
                     List<InboxRow> rows = query(connection, SELECT.formatted(InboxRow.COLUMNS, inbox), batch);
                     List<Optional<StoredEvent>> events = loader.load(connection, rows);
                     IntStream.range(0, rows.size())
@@ -153,10 +180,10 @@ final class InboxReconciler {
     }
 
     /** A row that is not sent keeps its revision too, because a raised one would outdate its dead letter. */
-    private void sendUnfinished(Connection connection, List<UUID> ids, RedeliveryWriter writer) throws SQLException {
+    private void sendUnfinished(Connection connection, RedeliveryWriter writer) throws SQLException {
         LastCopies copies = new LastCopies(config, subscription.name());
         try (InboxEventLoader loader = new InboxEventLoader(config)) {
-            for (List<UUID> batch : UnfinishedRows.batches(ids, BATCH_ROWS)) {
+            for (List<UUID> batch : UnfinishedRows.batches(unfinished, BATCH_ROWS)) {
                 List<InboxRow> rows = query(connection, SELECT.formatted(InboxRow.COLUMNS, inbox), batch);
                 List<Optional<StoredEvent>> events = loader.load(connection, rows);
                 List<UUID> marked = Sql.list(

@@ -75,8 +75,8 @@ public final class Reconciliation {
         List<Counts> counts = new ArrayList<>();
         counts.add(new CommandReconciler(config.source(), dryRun).run());
         Optional<TimeWindow> window = since.map(start -> new TimeWindow(start, Instant.MAX));
-        for (SubscriptionConfig subscription : config.subscriptions()) {
-            counts.add(new InboxReconciler(config, subscription, dryRun).run(window));
+        for (InboxReconciler subscription : InboxReconciler.of(config, config.subscriptions(), dryRun)) {
+            counts.add(subscription.run(window));
         }
         return List.copyOf(counts);
     }
@@ -88,12 +88,12 @@ public final class Reconciliation {
      */
     public Counts run(SubscriptionConfig subscription, Optional<TimeWindow> window, boolean dryRun) {
         window.map(TimeWindow::since).ifPresent(this::requireInInbox);
-        return new InboxReconciler(config, subscription, dryRun).run(window);
+        return InboxReconciler.of(config, subscription, dryRun).run(window);
     }
 
     /** Returns the ids of a subscription's pending and dead events whose payloads neither the raw topic nor the outbox has. */
     public List<UUID> withoutPayload(SubscriptionConfig subscription) {
-        return new InboxReconciler(config, subscription, true).withoutPayload();
+        return InboxReconciler.of(config, subscription, true).withoutPayload();
     }
 
     /** An event whose inbox row was purged would look unhandled. The margin allows for a purge during the run. */

@@ -4,16 +4,16 @@ import io.tailrace.operations.OperatorDatabase;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import java.util.stream.IntStream;
 
-/**
- * The ids of a channel's pending and dead rows, in the order in which they are to be sent.
- *
- * @param dead how many of them are dead
- */
-record UnfinishedRows(List<UUID> ids, long dead) {
+/** The ids of a channel's pending and dead rows, in the order in which they are to be sent. Immutable once it is read. */
+final class UnfinishedRows {
+
+    static final UnfinishedRows NONE = new UnfinishedRows();
 
     /**
      * A revision above those that a restored database has lost. The router still knows these, and would ignore lower
@@ -23,24 +23,41 @@ record UnfinishedRows(List<UUID> ids, long dead) {
 
     private static final int FETCH_SIZE = 10_000;
 
-    /** @param query selects the id and the status; has text parameters */
-    static UnfinishedRows read(OperatorDatabase database, String query, String... parameters) {
+    private final List<UUID> ids = new ArrayList<>();
+    private long dead;
+
+    private UnfinishedRows() {}
+
+    /**
+     * Returns the rows of each channel that has any.
+     *
+     * @param query selects the id, the status and the channel
+     */
+    static Map<String, UnfinishedRows> read(OperatorDatabase database, String query, Object... parameters) {
         return database.read("finding unfinished rows", connection -> {
             try (PreparedStatement statement = connection.prepareStatement(query)) {
                 for (int i = 0; i < parameters.length; i++) {
-                    statement.setString(i + 1, parameters[i]);
+                    statement.setObject(i + 1, parameters[i]);
                 }
                 statement.setFetchSize(FETCH_SIZE);
-                List<UUID> ids = new ArrayList<>();
-                long dead = 0;
+                Map<String, UnfinishedRows> channels = new HashMap<>();
                 ResultSet row = statement.executeQuery();
                 while (row.next()) {
-                    ids.add(row.getObject(1, UUID.class));
-                    dead += "DEAD".equals(row.getString(2)) ? 1 : 0;
+                    UnfinishedRows rows = channels.computeIfAbsent(row.getString(3), any -> new UnfinishedRows());
+                    rows.ids.add(row.getObject(1, UUID.class));
+                    rows.dead += "DEAD".equals(row.getString(2)) ? 1 : 0;
                 }
-                return new UnfinishedRows(ids, dead);
+                return channels;
             }
         });
+    }
+
+    List<UUID> ids() {
+        return ids;
+    }
+
+    long dead() {
+        return dead;
     }
 
     long pending() {

@@ -12,20 +12,23 @@ import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.operations.DeadLetterFixture;
 import io.tailrace.operations.TableFixture;
+import io.tailrace.operations.reconcile.Reconciliation;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Clock;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.junit.jupiter.api.Test;
 
-/** Tests that no job of upkeep reads the inbox once for each subscription. */
+/** Tests that neither upkeep nor {@code reconcile} reads the inbox once for each subscription. */
 @RealParts
 class UpkeepCostTest {
 
@@ -95,6 +98,27 @@ class UpkeepCostTest {
         }
         assertThat(passes("verify.pass")).isOne();
         assertThat(scansSince(before, tables)).isLessThanOrEqualTo(1);
+    }
+
+    @Test
+    void oneScanFindsTheRowsThatReconcileSendsToEachSubscription(Stack stack) throws Exception {
+        TableFixture tables = fill(stack);
+        for (int n = 1; n <= 4; n++) {
+            stack.execute("INSERT INTO tailrace.outbox (id, event_name, ordering_key) VALUES ('%s', 'a.thing', 'k')"
+                    .formatted(TableFixture.id(n)));
+        }
+        tables.insertInbox("crm", 1, "k", 1, "NULL", 0);
+        tables.insertInbox("mail", 2, "k", 1, "NULL", 0);
+        tables.insertInbox("mail", 3, "k", 2, "NULL", 0);
+        tables.insertInbox("forgotten", 4, "k", 1, "NULL", 0);
+        Reconciliation reconciliation = new Reconciliation(tables.config.subscribing(SUBSCRIPTIONS), Clock.systemUTC());
+        long before = pagesRead(tables);
+
+        assertThat(reconciliation.run(Optional.empty(), false))
+                .map(counts -> counts.channel() + " " + counts.pending())
+                .containsExactly("commands 0", "billing 0", "crm 1", "mail 2");
+
+        assertThat(scansSince(before, tables)).isOne();
     }
 
     private static TableFixture fill(Stack stack) throws SQLException {
