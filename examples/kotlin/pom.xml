@@ -4,7 +4,7 @@
   <parent>
     <groupId>org.springframework.boot</groupId>
     <artifactId>spring-boot-starter-parent</artifactId>
-    <version>4.1.4</version>
+    <version>4.2.1</version>
     <relativePath/>
   </parent>
   <groupId>io.tailrace.examples</groupId>
@@ -12,6 +12,8 @@
   <version>1</version>
 
   <properties>
+    <java.version>25</java.version>
+    <!-- Kotlin has Boot's version, because Maven could not resolve kotlin-maven-allopen 2.5.0. -->
     <kotlin.compiler.daemon>false</kotlin.compiler.daemon>
   </properties>
 

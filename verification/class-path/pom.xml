@@ -13,6 +13,7 @@
   <version>1</version>
 
   <properties>
+    <java.version>25</java.version>
     <tailrace.version>0.8.0-SNAPSHOT</tailrace.version>
   </properties>
 
@@ -49,9 +50,9 @@
     <dependency>
       <groupId>io.modelcontextprotocol.sdk</groupId>
       <artifactId>mcp</artifactId>
-      <version>2.2.0</version>
+      <version>2.2.1</version>
     </dependency>
-    <!-- Maven prefers this version to any of Tailrace's. -->
+    <!-- Older than Tailrace's Avro on purpose. Maven prefers this version to any of Tailrace's. -->
     <dependency>
       <groupId>org.apache.avro</groupId>
       <artifactId>avro</artifactId>

@@ -4,6 +4,7 @@
   <parent>
     <groupId>io.micronaut.platform</groupId>
     <artifactId>micronaut-parent</artifactId>
+    <!-- Builds with 5.0.2 and 5.2.5 failed, because Maven could not resolve all of their artifacts. -->
     <version>4.10.12</version>
     <relativePath/>
   </parent>
@@ -12,8 +13,8 @@
   <version>1</version>
 
   <properties>
-    <jdk.version>17</jdk.version>
-    <release.version>17</release.version>
+    <jdk.version>25</jdk.version>
+    <release.version>25</release.version>
     <exec.mainClass>billing.Service</exec.mainClass>
   </properties>
 

@@ -23,9 +23,8 @@ public class Greeter {
         greeted.complete(command.name());
     }
 
-    public static void main(String[] arguments) throws Exception {
-        var greeter = new Greeter();
-        var handlers = Handlers.builder().addMethods(greeter).build();
+    void main(String[] arguments) throws Exception {
+        var handlers = Handlers.builder().addMethods(this).build();
         var builder = Tailrace.builder(Path.of(arguments[0])).handlers(handlers);
         try (var tailrace = builder.start();
                 var connection = DriverManager.getConnection(arguments[1])) {
@@ -33,7 +32,7 @@ public class Greeter {
             tailrace.client().outbox().publish(connection, new SignedUp("world"));
             tailrace.client().commands().schedule(connection, new Greet("world"));
             connection.commit();
-            System.out.println("Hello, " + greeter.greeted.get(2, TimeUnit.MINUTES));
+            IO.println("Hello, " + greeted.get(2, TimeUnit.MINUTES));
         }
     }
 }

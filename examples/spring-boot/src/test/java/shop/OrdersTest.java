@@ -39,13 +39,13 @@ class OrdersTest {
         assertThat(tailrace.published(Orders.OrderPlaced.class)).containsExactly(new Orders.OrderPlaced(id, 1200));
 
         tailrace.drain();
-        assertThat(orders.list().get(0).invoices).isOne();
-        assertThat(orders.list().get(0).reminders).isZero();
+        assertThat(orders.list().getFirst().invoices).isOne();
+        assertThat(orders.list().getFirst().reminders).isZero();
         verify(partner).tell(eq(new Partner.NotifyPartner(id)), any());
 
         tailrace.advance(Duration.ofHours(1));
         tailrace.drain();
-        assertThat(orders.list().get(0).reminders).isOne();
+        assertThat(orders.list().getFirst().reminders).isOne();
     }
 
     /** Without the test's transaction, each handler gets one for its own tenant. */
