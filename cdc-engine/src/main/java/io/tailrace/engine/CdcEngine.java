@@ -390,7 +390,7 @@ public final class CdcEngine implements Part {
 
     private void sleep(Duration delay) {
         try {
-            var unused = closing.isStoppedWithin(delay);
+            var _ = closing.isStoppedWithin(delay);
         } catch (InterruptedException interrupted) {
             closing.stop();
         }

@@ -202,7 +202,7 @@ final class EngineRun {
             long millis = Math.max(
                     config.engine().heartbeatInterval().toMillis() * StandbyNames.HEARTBEATS_PER_ADVANCE,
                     startupTimer.total().toMillis() * STARTUPS_PER_ADVANCE);
-            var unused = ended.completeOnTimeout(PLANNED_END, millis, TimeUnit.MILLISECONDS);
+            var _ = ended.completeOnTimeout(PLANNED_END, millis, TimeUnit.MILLISECONDS);
         }
     }
 
@@ -348,7 +348,7 @@ final class EngineRun {
         WalStream.ChangeSink sink = config.engine().pacesCommits() ? batchPublisher : withoutPauses;
         WalStream walStream = new WalStream(batchPublisher::committed, facts.tables(), settings, sink);
         stream = walStream;
-        var unused = walStream.ended().thenAccept(cause -> ended.complete(FailureMessages.describe(cause)));
+        var _ = walStream.ended().thenAccept(cause -> ended.complete(FailureMessages.describe(cause)));
         walStream.start();
     }
 

@@ -15,7 +15,7 @@ final class InterruptGuard {
     /** Also clears a late interrupt of the calling thread, which would disturb the graceful stop that follows. */
     synchronized void forbid() {
         isAllowed = false;
-        var unused = Thread.interrupted();
+        var _ = Thread.interrupted();
     }
 
     synchronized void ifAllowed(Runnable interrupt) {

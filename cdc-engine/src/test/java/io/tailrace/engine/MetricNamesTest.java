@@ -17,7 +17,7 @@ class MetricNamesTest {
     @Test
     void referenceListsEveryMetric() throws Exception {
         SimpleMeterRegistry registry = new SimpleMeterRegistry();
-        var unused = new EngineMetrics(
+        var _ = new EngineMetrics(
                 registry,
                 "slot",
                 new CaptureProgress(Clock.systemUTC(), Optional::empty),

@@ -584,7 +584,7 @@ class RecoveryTest {
     private static List<ConsumerRecord<byte[], byte[]>> named(Stack stack, String topic, String name) {
         return stack.reader().read(stack.namespace() + "." + topic).stream()
                 .filter(record -> name.equals(EngineFixture.header(record, "ce_type")))
-                .sorted(java.util.Comparator.comparing(ConsumerRecord::timestamp))
+                .sorted(java.util.Comparator.comparingLong(ConsumerRecord::timestamp))
                 .toList();
     }
 

@@ -94,8 +94,7 @@ class BacklogTest {
             Set<String> transactions = ConcurrentHashMap.newKeySet();
             backlog.usualScript = row -> {
                 transactions.add(Sql.one(row.connection(), "SELECT pg_current_xact_id()", xid -> xid.getString(1)));
-                var unused =
-                        client.inbox().once(row.connection(), Backlog.SUBSCRIPTION, row.id(), () -> note(row, "once"));
+                var _ = client.inbox().once(row.connection(), Backlog.SUBSCRIPTION, row.id(), () -> note(row, "once"));
                 return Result.success();
             };
             backlog.start(true);

@@ -361,7 +361,7 @@ class ScrubberTest {
     /** Uses a single partition, so that the records arrive in one poll. */
     private static void sendDone(
             KafkaProducer<byte[], byte[]> router, TailraceConfig config, String channel, Headers headers) {
-        var unused = router.send(new ProducerRecord<>(
+        var _ = router.send(new ProducerRecord<>(
                 config.topicNames().retry(channel),
                 0,
                 headers.text(HeaderName.CE_ID).orElseThrow().getBytes(StandardCharsets.UTF_8),

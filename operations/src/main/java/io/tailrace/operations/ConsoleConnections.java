@@ -79,8 +79,7 @@ public final class ConsoleConnections implements AutoCloseable {
         if (timer.isShutdown() || session.expiry().isExpired() || idle.putIfAbsent(source, session) != null) {
             return false;
         }
-        var unused =
-                timer.schedule(() -> expire(source, session), session.expiry().remainingNanos(), TimeUnit.NANOSECONDS);
+        var _ = timer.schedule(() -> expire(source, session), session.expiry().remainingNanos(), TimeUnit.NANOSECONDS);
         return true;
     }
 

@@ -91,7 +91,7 @@ final class DebeziumContext implements AutoCloseable {
 
     /** Registers the queue that {@link #stopReading} closes. */
     void registerQueue(ChangeQueue queue) {
-        var unused = readingStopped.thenRun(queue::close);
+        var _ = readingStopped.thenRun(queue::close);
     }
 
     /** Closes the queue to release the reader thread. Call it before stopping Debezium, which waits for that thread. */

@@ -113,7 +113,7 @@ public final class WalConnectorTask extends PostgresConnectorTask {
         long now = System.nanoTime();
         if (readerFailed || now - lastDrainNanos > DRAIN_INTERVAL_NANOS) {
             lastDrainNanos = now;
-            var unused = super.doPoll();
+            var _ = super.doPoll();
         }
     }
 }

@@ -83,7 +83,7 @@ final class ProducerSink implements RecordSink {
     @Override
     public void send(ProducerRecord<byte[], byte[]> record) {
         ensureTransaction();
-        var unused = producer.send(record);
+        var _ = producer.send(record);
     }
 
     @Override

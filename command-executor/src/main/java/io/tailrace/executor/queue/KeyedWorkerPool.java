@@ -381,7 +381,7 @@ public final class KeyedWorkerPool implements AutoCloseable {
 
     /** Makes a change under the lock after a delay, and starts the keys that can run then. */
     private void later(Duration delay, Runnable change) {
-        var unused = timer.schedule(() -> changeAndDispatch(change), delay.toNanos(), TimeUnit.NANOSECONDS);
+        var _ = timer.schedule(() -> changeAndDispatch(change), delay.toNanos(), TimeUnit.NANOSECONDS);
     }
 
     /** Another channel calls this under its own lock, so the timer takes this one. */

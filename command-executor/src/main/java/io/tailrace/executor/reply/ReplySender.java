@@ -221,7 +221,7 @@ public final class ReplySender implements AutoCloseable {
             return;
         }
         try {
-            var unused = producer().send(record, (written, failure) -> onAnswer(task, reply, failure, onAcknowledged));
+            var _ = producer().send(record, (written, failure) -> onAnswer(task, reply, failure, onAcknowledged));
         } catch (KafkaException | IllegalStateException failure) {
             onAnswer(task, reply, failure, onAcknowledged);
         }

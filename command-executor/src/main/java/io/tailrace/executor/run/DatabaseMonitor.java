@@ -77,7 +77,7 @@ public final class DatabaseMonitor implements AutoCloseable {
      */
     public void start() {
         long millis = LOGIN_CHECK_INTERVAL.toMillis();
-        var unused = prober.scheduleWithFixedDelay(this::checkLogin, millis, millis, TimeUnit.MILLISECONDS);
+        var _ = prober.scheduleWithFixedDelay(this::checkLogin, millis, millis, TimeUnit.MILLISECONDS);
         try {
             List<String> problems = checkRequirements();
             if (!problems.isEmpty()) {
@@ -206,7 +206,7 @@ public final class DatabaseMonitor implements AutoCloseable {
     }
 
     private void scheduleProbe(Duration wait) {
-        var unused = prober.schedule(() -> probe(wait), wait.toMillis(), TimeUnit.MILLISECONDS);
+        var _ = prober.schedule(() -> probe(wait), wait.toMillis(), TimeUnit.MILLISECONDS);
     }
 
     /** Makes every state change. Returns false if the state is unchanged. */

@@ -172,7 +172,7 @@ public final class HandlerWatchdog implements AutoCloseable {
             abortReason = reason;
             thread.interrupt();
             if (reason == AbortReason.TIMEOUT) {
-                var unused = timer.schedule(this::markStuck, STUCK_THRESHOLD.toMillis(), TimeUnit.MILLISECONDS);
+                var _ = timer.schedule(this::markStuck, STUCK_THRESHOLD.toMillis(), TimeUnit.MILLISECONDS);
             }
             if (connection == null) {
                 return;

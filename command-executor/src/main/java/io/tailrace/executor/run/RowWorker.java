@@ -249,7 +249,7 @@ public final class RowWorker {
             externalConnections.acquireUninterruptibly();
         }
         try {
-            var unused = queryPool(turn, connection -> {
+            var _ = queryPool(turn, connection -> {
                 action.run(connection);
                 return Optional.empty();
             });

@@ -76,7 +76,7 @@ public record WorkerContext(
             pauses.breakers().onSuccess(claim);
         } else if (!(decision instanceof RowDecision.ClaimAgain)) {
             FailureKind kind = outcome.isTimeout() ? FailureKind.TIMEOUT : FailureKind.ORDINARY;
-            var unused = pauses.breakers().onFailure(claim, probed, kind, reason, BreakerPauses.FAILED_PROBE_DELAY);
+            var _ = pauses.breakers().onFailure(claim, probed, kind, reason, BreakerPauses.FAILED_PROBE_DELAY);
         }
         return decision;
     }

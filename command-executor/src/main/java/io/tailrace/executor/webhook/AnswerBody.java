@@ -49,13 +49,13 @@ final class AnswerBody implements HttpResponse.BodySubscriber<AnswerBody> {
     AnswerBody(Duration timeout, Semaphore backgroundDrains, Supplier<CompletionStage<?>> onAccepted) {
         this.backgroundDrains = backgroundDrains;
         this.onAccepted = onAccepted;
-        var unused = ended.completeOnTimeout(false, timeout.toMillis(), TimeUnit.MILLISECONDS);
+        var _ = ended.completeOnTimeout(false, timeout.toMillis(), TimeUnit.MILLISECONDS);
     }
 
     /** Lets the body drain in the background, or closes its connection if too many do. */
     void discard() {
         if (backgroundDrains.tryAcquire()) {
-            var unused = ended.thenRun(backgroundDrains::release);
+            var _ = ended.thenRun(backgroundDrains::release);
         } else {
             ended.complete(false);
         }
@@ -83,12 +83,12 @@ final class AnswerBody implements HttpResponse.BodySubscriber<AnswerBody> {
         boolean hasFailed = !ended.getNow(true);
         return hasFailed
                 ? CompletableFuture.completedFuture(this)
-                : onAccepted.get().thenApply(unused -> this);
+                : onAccepted.get().thenApply(_ -> this);
     }
 
     @Override
     public void onSubscribe(Flow.Subscription subscription) {
-        var unused = ended.thenAccept(hasEnded -> {
+        var _ = ended.thenAccept(hasEnded -> {
             if (!hasEnded) {
                 subscription.cancel();
             }

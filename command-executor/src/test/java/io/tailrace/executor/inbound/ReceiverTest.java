@@ -71,7 +71,7 @@ class ReceiverTest {
             sender.abortTransaction();
             sender = billing.transactionalSender();
             sender.beginTransaction();
-            var unused = sender.send(billing.event("orders", 0, 4));
+            var _ = sender.send(billing.event("orders", 0, 4));
             sender.commitTransaction();
 
             billing.start();

@@ -120,7 +120,7 @@ class MigrateTest {
     @Test
     void warnsWhileKafkaCanBeAheadOfASynchronousStandby(Stack stack) throws Exception {
         SchemaTestDatabase.migrateQuickly(stack);
-        try (AbsentStandby unused = new AbsentStandby(stack);
+        try (var _ = new AbsentStandby(stack);
                 Connection connection = stack.connect()) {
             assertThat(Schema.notices(connection, TableNames.DEFAULT))
                     .singleElement()

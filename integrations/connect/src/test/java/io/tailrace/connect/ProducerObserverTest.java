@@ -92,7 +92,7 @@ class ProducerObserverTest {
     }
 
     private void commitAsConnectDoes() {
-        var unused = producer.send(new ProducerRecord<>(offsets, new byte[1]));
+        var _ = producer.send(new ProducerRecord<>(offsets, new byte[1]));
         producer.commitTransaction();
     }
 }

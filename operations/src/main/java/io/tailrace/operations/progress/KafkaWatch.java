@@ -196,7 +196,7 @@ public final class KafkaWatch implements AutoCloseable {
 
     private Client connect() {
         Client client = new Client(KafkaClients.admin(kafka));
-        var unused = timer.schedule(() -> retire(client), CLIENT_LIFETIME.toSeconds(), TimeUnit.SECONDS);
+        var _ = timer.schedule(() -> retire(client), CLIENT_LIFETIME.toSeconds(), TimeUnit.SECONDS);
         return client;
     }
 

@@ -173,7 +173,7 @@ public final class DeadLetterAdmin {
     /** Finds a dead letter by row id or letter id. Returns the latest if several share the row id. */
     public Optional<DeadLetter> find(String channel, String rowId) {
         return list(channel, DeadLetterFilter.ofRows(Set.of(rowId))).stream()
-                .max(Comparator.comparing(DeadLetter::offset));
+                .max(Comparator.comparingLong(DeadLetter::offset));
     }
 
     /**

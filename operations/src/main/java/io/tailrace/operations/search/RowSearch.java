@@ -40,7 +40,7 @@ public final class RowSearch {
         SearchText wanted = new SearchText(text);
         try (RowLookup lookup = tracer.open()) {
             // The first read of many dead letters is slow, and must not use up the time for the tables.
-            var unused = lookup.deadLetters();
+            var _ = lookup.deadLetters();
             return new StoryFinder(tracer, lookup, clock.instant(), Deadline.after(timeLimit))
                     .find(wanted, bounded(window), withPayload);
         }

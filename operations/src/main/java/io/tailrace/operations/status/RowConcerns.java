@@ -119,7 +119,7 @@ final class RowConcerns {
     static List<Concern> ofFailingCommands(SourceConfig source, List<PendingCommands.NameCounts> names, String suffix) {
         List<PendingCommands.NameCounts> failing = names.stream()
                 .filter(name -> name.failedRuns() >= PendingCommands.MANY_RUNS)
-                .sorted(Comparator.comparing(PendingCommands.NameCounts::failedRuns)
+                .sorted(Comparator.comparingLong(PendingCommands.NameCounts::failedRuns)
                         .reversed())
                 .toList();
         if (failing.isEmpty()) {

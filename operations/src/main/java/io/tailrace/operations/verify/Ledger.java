@@ -169,18 +169,13 @@ final class Ledger implements AutoCloseable {
     }
 
     private void encode(Fact.Detail detail, ByteBuffer out) {
-        if (detail instanceof Fact.InsertTime time) {
-            out.put((byte) 'T').putLong(time.micros());
-        } else if (detail instanceof Fact.Content content) {
-            out.put((byte) 'C').putLong(content.digest());
-        } else if (detail instanceof Fact.StoreKey key) {
-            out.put((byte) 'K').putLong(key.hash());
-        } else if (detail instanceof Fact.SentTo sent) {
-            out.put((byte) 'S').putLong(number(String.join(",", sent.topics())));
-        } else if (detail instanceof Fact.Acceptance acceptance) {
-            out.put((byte) 'A').putLong(number(acceptance.text()));
-        } else {
-            out.put((byte) 0).putLong(0);
+        switch (detail) {
+            case Fact.InsertTime time -> out.put((byte) 'T').putLong(time.micros());
+            case Fact.Content content -> out.put((byte) 'C').putLong(content.digest());
+            case Fact.StoreKey key -> out.put((byte) 'K').putLong(key.hash());
+            case Fact.SentTo sent -> out.put((byte) 'S').putLong(number(String.join(",", sent.topics())));
+            case Fact.Acceptance acceptance -> out.put((byte) 'A').putLong(number(acceptance.text()));
+            default -> out.put((byte) 0).putLong(0);
         }
     }
 

@@ -212,8 +212,9 @@ final class Tally {
         List<String> lines = new ArrayList<>();
         List<String> channels = List.copyOf(counts.keySet());
         notes.entrySet().stream()
-                .sorted(Map.Entry.comparingByKey(Comparator.comparing((Note note) -> channels.indexOf(note.channel()))
-                        .thenComparing(Note::text)))
+                .sorted(Map.Entry.comparingByKey(
+                        Comparator.comparingInt((Note note) -> channels.indexOf(note.channel()))
+                                .thenComparing(Note::text)))
                 .forEach(each -> lines.add("%s of %s: %s"
                         .formatted(
                                 rows(each.getValue()),

@@ -35,7 +35,7 @@ class InboxReconcilerTest {
     void endsTheRowsOfScrubbedEventsThatKafkaHasLost(Stack stack) throws SQLException {
         TableFixture tables = TableFixture.on(stack);
         TailraceConfig config = tables.config.subscribing(List.of(BILLING));
-        var unused = new DeadLetterFixture(config);
+        var _ = new DeadLetterFixture(config);
         for (int n = 1; n <= 5; n++) {
             tables.insertEvent(n, "1 hour");
             tables.insertInbox("billing", n, "k", n, "NULL", n);

@@ -251,7 +251,7 @@ class NewerEventCounterTest {
                 .put(HeaderName.KIND, "event")
                 .put(HeaderName.SEQ, "1")
                 .build();
-        var unused = producer.send(new ProducerRecord<>(
+        var _ = producer.send(new ProducerRecord<>(
                 config.topicNames().rawEvents(),
                 null,
                 Bytes.utf8(key).array(),
@@ -269,7 +269,7 @@ class NewerEventCounterTest {
 
     private void writeChangelog(String key, int offset, byte @org.jspecify.annotations.Nullable [] value) {
         LaneKey lane = LaneKey.of(Topics.EVENTS, config.ceSource(), key, "row-" + offset);
-        var unused = producer.send(new ProducerRecord<>(
+        var _ = producer.send(new ProducerRecord<>(
                 changelog(), lane.rowKey(new Place(1, offset)).array(), value));
         producer.flush();
     }

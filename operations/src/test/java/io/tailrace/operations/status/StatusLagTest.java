@@ -29,7 +29,7 @@ class StatusLagTest {
     void lagBeginsAtTheFirstUnreadRecord(Stack stack) {
         TailraceConfig config =
                 DeadLetterFixture.config(stack.namespace(), stack.bootstrapServers(), "127.0.0.1", 1, "shop", 1);
-        var unused = new DeadLetterFixture(config);
+        var _ = new DeadLetterFixture(config);
         String topic = config.topicNames().rawEvents();
         var record = new ProducerRecord<>(topic, 0, new byte[1], new byte[1]);
         Map<String, Object> settings = ClientSettings.producer(config.kafka());

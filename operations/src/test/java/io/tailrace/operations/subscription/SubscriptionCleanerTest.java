@@ -39,7 +39,7 @@ class SubscriptionCleanerTest {
     void refusesSubscriptionThatIsStillConfigured(Stack stack) throws Exception {
         TableFixture tables = TableFixture.on(stack);
         // Creates the topics, so that nothing but the refusal stands in the way.
-        var unused = new DeadLetterFixture(tables.config);
+        var _ = new DeadLetterFixture(tables.config);
         tables.insertInbox("billing", 1, "k", 1, "NULL", 1);
         TailraceConfig config = tables.config.subscribing(List.of(new SubscriptionConfig("billing", List.of("a.*"))));
         OperatorRequest request = new OperatorRequest("real", "operator", false);

@@ -31,7 +31,7 @@ class CommandPurgeTest {
     void keepsRowsThatExecutorsHaveFinishedBehindBacklog(Stack stack) throws Exception {
         TableFixture tables = TableFixture.on(stack);
         // Any topic can carry the offsets, and this creates some.
-        var unused = new DeadLetterFixture(tables.config);
+        var _ = new DeadLetterFixture(tables.config);
         tables.insertCommand(11, "COMPLETED", "8 days", "now() - interval '8 days'");
         tables.insertCommand(12, "CANCELLED", "8 days", "now() - interval '8 days'");
         CommandPurge purge = new CommandPurge(tables.config);

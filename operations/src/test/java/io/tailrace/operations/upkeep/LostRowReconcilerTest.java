@@ -351,7 +351,7 @@ class LostRowReconcilerTest {
             producer.beginTransaction();
             long then = System.currentTimeMillis() - ago.toMillis();
             for (Headers headers : records) {
-                var unused = producer.send(
+                var _ = producer.send(
                         new ProducerRecord<>(topic, 0, then, new byte[1], new byte[1], KafkaHeaders.toKafka(headers)));
             }
             producer.commitTransaction();

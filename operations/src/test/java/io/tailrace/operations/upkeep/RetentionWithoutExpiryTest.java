@@ -181,7 +181,7 @@ class RetentionWithoutExpiryTest {
         TableFixture tables = TableFixture.on(stack);
         TailraceConfig config =
                 tables.config.with(new RetentionConfig(Duration.ofDays(7), Duration.ZERO, Duration.ofHours(1)));
-        var unused = new DeadLetterFixture(config); // Creates the topics.
+        var _ = new DeadLetterFixture(config); // Creates the topics.
         tables.insertEvent(1, "8 days");
         tables.insertEvent(2, "8 days");
         try (var producer = KafkaClients.producer(ClientSettings.producer(config.kafka()))) {
@@ -218,7 +218,7 @@ class RetentionWithoutExpiryTest {
         TableFixture tables = TableFixture.on(stack);
         TailraceConfig config =
                 tables.config.with(new RetentionConfig(Duration.ofDays(7), Duration.ZERO, Duration.ofHours(1)));
-        var unused = new DeadLetterFixture(config); // Creates the topics.
+        var _ = new DeadLetterFixture(config); // Creates the topics.
         stack.execute("INSERT INTO tailrace.outbox (event_name, occurred_at)"
                 + " SELECT 'a.many', now() - interval '8 days' FROM generate_series(1, 2500)");
         stack.execute("DELETE FROM tailrace.dated_event");

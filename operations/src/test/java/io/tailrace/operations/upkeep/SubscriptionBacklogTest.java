@@ -56,7 +56,7 @@ class SubscriptionBacklogTest {
     void createTopics(Stack stack) {
         config = DeadLetterFixture.config(stack.namespace(), stack.bootstrapServers(), "127.0.0.1", 1, "shop", 1)
                 .subscribing(List.of(new SubscriptionConfig(BILLING, List.of("sales.*"))));
-        var unused = new DeadLetterFixture(config);
+        var _ = new DeadLetterFixture(config);
         admin = stack.admin();
         group = config.namespace().executorGroup(BILLING, config.source().name());
         stream = new TopicPartition(stack.createTopic("subscription-stream", 1), 0);

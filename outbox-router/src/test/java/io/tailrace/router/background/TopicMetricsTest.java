@@ -135,7 +135,7 @@ class TopicMetricsTest {
             for (int n = 0; n < 2_500; n++) {
                 Headers row = RouterTestDriver.rawHeaders("e" + n, "sales.order", "k", RecordKind.EVENT)
                         .with(HeaderName.CE_TIME, committed.plusMillis(n).toString());
-                var unused = producer.send(
+                var _ = producer.send(
                         new ProducerRecord<>(topics.rawEvents(), 0, key, new byte[1], KafkaHeaders.toKafka(row)));
             }
             producer.flush();
@@ -171,7 +171,7 @@ class TopicMetricsTest {
     private void writeDeadLetter(String id, @Nullable String reason) {
         Headers headers =
                 Headers.builder().putIfPresent(HeaderName.REASON, reason).build();
-        var unused = producer.send(new ProducerRecord<>(
+        var _ = producer.send(new ProducerRecord<>(
                 config.topicNames().deadLetters(Topics.EVENTS),
                 null,
                 Bytes.utf8(id).array(),

@@ -151,7 +151,7 @@ class TopicTrimmerTest {
         try (KafkaProducer<byte[], byte[]> producer =
                 KafkaClients.producer(Map.of("bootstrap.servers", stack.bootstrapServers()))) {
             for (int i = 0; i < records; i++) {
-                var unused = producer.send(new ProducerRecord<>(topic, "x".getBytes(StandardCharsets.UTF_8)));
+                var _ = producer.send(new ProducerRecord<>(topic, "x".getBytes(StandardCharsets.UTF_8)));
             }
         }
     }

@@ -55,11 +55,11 @@ final class ReferenceLane {
         }
         boolean isNew = row == null;
         boolean isHead = !rows.isEmpty() && rows.firstKey().equals(event.place());
-        switch (event.kind()) {
+        return switch (event.kind()) {
             case DONE, DEAD -> {
                 rows.remove(event.place());
                 isOpen = !rows.isEmpty() && (isOpen || (isHead && event.kind() == Kind.DONE));
-                return dispatchDueRows(now);
+                yield dispatchDueRows(now);
             }
             case EARLY -> {
                 if (row == null || row.isDispatched) {
@@ -70,22 +70,22 @@ final class ReferenceLane {
                             row == null ? event.revision() : row.revision);
                     isOpen = false;
                 }
-                return dispatchDueRows(now);
+                yield dispatchDueRows(now);
             }
             case BLOCKED -> {
                 int waits = row != null && row.isDispatched && isHead ? row.waits + 1 : 0;
                 long wait = waits == 0 ? 0 : Math.min(30_000, 100L << Math.min(waits - 1, 20));
                 enqueue(event, now + wait, waits, event.revision());
                 isOpen = isOpen && isNew;
-                return dispatchDueRows(now);
+                yield dispatchDueRows(now);
             }
             case FAILED, REPLAYED -> {
                 enqueue(event, event.notBefore(), 0, event.revision());
                 isOpen = false;
-                return dispatchDueRows(now);
+                yield dispatchDueRows(now);
             }
             default -> throw new IllegalArgumentException("unsupported event: " + event.kind());
-        }
+        };
     }
 
     /** Dispatches the due rows and returns their places. */

@@ -119,7 +119,7 @@ class RouterRosterTest {
         KafkaProducer<byte[], byte[]> producer = KafkaClients.producer(settings);
         producer.initTransactions();
         producer.beginTransaction();
-        var unused = producer.send(new ProducerRecord<>(topic, new byte[0]));
+        var _ = producer.send(new ProducerRecord<>(topic, new byte[0]));
         producer.flush();
         return producer;
     }

@@ -69,7 +69,7 @@ class UnfinishedTransactionsTest {
                         new RouterOffsetInitializer(admin, config(stack)).journal(),
                         new Throttling("router", System::nanoTime))) {
             CompletableFuture<Exception> failure = new CompletableFuture<>();
-            var unused = producer.send(
+            var _ = producer.send(
                     new ProducerRecord<>("missing", 0, null, new byte[1]), (sent, error) -> failure.complete(error));
 
             assertThat(failure.join())

@@ -177,8 +177,8 @@ public final class TopicReader {
     private static List<ConsumerRecord<byte[], byte[]>> sorted(List<ConsumerRecord<byte[], byte[]>> read) {
         return read.stream()
                 .sorted(Comparator.<ConsumerRecord<byte[], byte[]>, String>comparing(ConsumerRecord::topic)
-                        .thenComparing(ConsumerRecord::partition)
-                        .thenComparing(ConsumerRecord::offset))
+                        .thenComparingInt(ConsumerRecord::partition)
+                        .thenComparingLong(ConsumerRecord::offset))
                 .toList();
     }
 }

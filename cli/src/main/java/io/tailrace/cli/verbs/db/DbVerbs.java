@@ -167,7 +167,7 @@ public final class DbVerbs extends Verb.Group {
                 Schema.presetRecordLimit(connection, singleSource.source().tables(), recordLimit);
             }
             if (schema.scope() == Scope.ALL) {
-                var unused = new SecretTable(tables)
+                var _ = new SecretTable(tables)
                         .declare(connection, singleSource.redact().declared());
             }
             before.shorten(report.done()).forEach(line -> out.println(prefix + line));

@@ -75,7 +75,7 @@ public final class StatusVerb extends Verb.WithOutput {
     @SuppressWarnings("try") // The reads find the shared clients by their settings.
     public Integer call() {
         TailraceConfig file = config.read();
-        try (var unused = SharedKafka.hold(ClientSettings.withPatience(file.kafka()))) {
+        try (var _ = SharedKafka.hold(ClientSettings.withPatience(file.kafka()))) {
             return check(file);
         }
     }

@@ -91,7 +91,7 @@ class StatusCostTest {
                             .put(HeaderName.PLACE, "1:" + n)
                             .put(HeaderName.REASON, "rejected")
                             .build();
-                    var unused = producer.send(new ProducerRecord<>(
+                    var _ = producer.send(new ProducerRecord<>(
                             topic(stack, name),
                             null,
                             Bytes.utf8(id).array(),

@@ -285,7 +285,7 @@ public final class ConfigReader {
             return;
         }
         try {
-            var unused = WebhookSettings.signingKeys(text);
+            var _ = WebhookSettings.signingKeys(text);
             section.recordSecret(name, text);
         } catch (IllegalArgumentException e) {
             section.report(name, String.valueOf(e.getMessage()));

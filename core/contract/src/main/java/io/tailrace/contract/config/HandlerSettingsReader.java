@@ -95,7 +95,7 @@ final class HandlerSettingsReader {
                         switchedOff,
                         ConfigReader.readMissingHandlerTimeout(section))));
         if (section.has("webhook")) {
-            var unused = ConfigReader.readWebhook(section.section("webhook"));
+            var _ = ConfigReader.readWebhook(section.section("webhook"));
         }
         if (hasEvents) {
             subscriptions.putIfAbsent(name, subscription);

@@ -19,7 +19,7 @@ public record DeclaredSecret(String kind, String pattern, String path, boolean e
     /** Returns what is wrong with the pattern or the path. SQL cannot check them, so a stored one may be invalid. */
     public Optional<String> problem() {
         try {
-            var unused = Secrets.of(Map.of(pattern, List.of(path)), Map.of());
+            var _ = Secrets.of(Map.of(pattern, List.of(path)), Map.of());
             return Optional.empty();
         } catch (IllegalArgumentException e) {
             return Optional.of(String.valueOf(e.getMessage()));

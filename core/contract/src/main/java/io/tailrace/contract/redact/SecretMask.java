@@ -79,7 +79,7 @@ public final class SecretMask {
         List<String> values = secrets.stream()
                 .filter(value -> !value.isBlank())
                 .distinct()
-                .sorted(Comparator.comparing(String::length).reversed())
+                .sorted(Comparator.comparingInt(String::length).reversed())
                 .toList();
         return values.isEmpty() ? NONE : new SecretMask(values, false, rowHasSecrets);
     }

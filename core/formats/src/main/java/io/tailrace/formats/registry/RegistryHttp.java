@@ -243,8 +243,7 @@ final class RegistryHttp {
     /** The read timeout bounds only each read, so a timer ends a request whose headers trickle in. */
     private static int awaitStatus(HttpURLConnection http, @Nullable Bytes body, Deadline deadline) throws IOException {
         CompletableFuture<Boolean> answered = new CompletableFuture<>();
-        CompletableFuture<Void> unused = answered.completeOnTimeout(
-                        false, deadline.remainingNanos(), TimeUnit.NANOSECONDS)
+        CompletableFuture<Void> _ = answered.completeOnTimeout(false, deadline.remainingNanos(), TimeUnit.NANOSECONDS)
                 .thenAccept(isInTime -> {
                     if (!isInTime) {
                         http.disconnect();

@@ -219,37 +219,53 @@ final class RandomAvro {
     }
 
     private static JsonNode jsonOf(Object value) {
-        if (value instanceof Boolean truth) {
-            return BooleanNode.valueOf(truth);
-        } else if (value instanceof BigDecimal number) {
-            return DecimalNode.valueOf(number);
-        } else if (value instanceof Float number) {
-            return DecimalNode.valueOf(new BigDecimal(Numbers.text(number)));
-        } else if (value instanceof Double number) {
-            return DecimalNode.valueOf(new BigDecimal(Numbers.text(number)));
-        } else if (value instanceof Number number) {
-            return LongNode.valueOf(number.longValue());
+        switch (value) {
+            case Boolean truth -> {
+                return BooleanNode.valueOf(truth);
+            }
+            case BigDecimal number -> {
+                return DecimalNode.valueOf(number);
+            }
+            case Float number -> {
+                return DecimalNode.valueOf(new BigDecimal(Numbers.text(number)));
+            }
+            case Double number -> {
+                return DecimalNode.valueOf(new BigDecimal(Numbers.text(number)));
+            }
+            case Number number -> {
+                return LongNode.valueOf(number.longValue());
+            }
+            default -> {
+                return TextNode.valueOf(textOf(value));
+            }
         }
-        return TextNode.valueOf(textOf(value));
     }
 
     @SuppressWarnings("ByteBufferBackingArray") // The buffer wraps a whole array.
     private static String textOf(Object value) {
-        if (value instanceof ByteBuffer bytes) {
-            return Base64.getEncoder().encodeToString(bytes.array());
-        } else if (value instanceof GenericData.Fixed fixed) {
-            return Base64.getEncoder().encodeToString(fixed.bytes());
-        } else if (value instanceof LocalTime time) {
-            return DateTimeFormatter.ISO_LOCAL_TIME.format(time);
-        } else if (value instanceof LocalDateTime local) {
-            return DateTimeFormatter.ISO_LOCAL_DATE_TIME.format(local);
-        } else if (value instanceof TimePeriod period) {
-            String seconds = BigDecimal.valueOf(period.getMillis(), 3)
-                    .stripTrailingZeros()
-                    .toPlainString();
-            return "P" + period.getMonths() + "M" + period.getDays() + "DT" + seconds + "S";
+        switch (value) {
+            case ByteBuffer bytes -> {
+                return Base64.getEncoder().encodeToString(bytes.array());
+            }
+            case GenericData.Fixed fixed -> {
+                return Base64.getEncoder().encodeToString(fixed.bytes());
+            }
+            case LocalTime time -> {
+                return DateTimeFormatter.ISO_LOCAL_TIME.format(time);
+            }
+            case LocalDateTime local -> {
+                return DateTimeFormatter.ISO_LOCAL_DATE_TIME.format(local);
+            }
+            case TimePeriod period -> {
+                String seconds = BigDecimal.valueOf(period.getMillis(), 3)
+                        .stripTrailingZeros()
+                        .toPlainString();
+                return "P" + period.getMonths() + "M" + period.getDays() + "DT" + seconds + "S";
+            }
+            default -> {
+                return value.toString();
+            }
         }
-        return value.toString();
     }
 
     private BigDecimal decimal(int precision, int scale) {

@@ -39,7 +39,7 @@ public final class ClientOnDemand<T> implements AutoCloseable {
 
     /** Runs work with the client, and opens that if need be. */
     public void use(Consumer<T> work) {
-        boolean unused = locked(() -> {
+        boolean _ = locked(() -> {
             if (client == null) {
                 client = open.get();
                 closer = BackgroundLoop.paced(

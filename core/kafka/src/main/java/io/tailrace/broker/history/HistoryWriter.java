@@ -233,7 +233,7 @@ final class HistoryWriter implements AutoCloseable {
     private void disconnect() {
         if (producer != null) {
             // An interrupt would make the close throw. The loop has its stop signal.
-            var unused = Thread.interrupted();
+            var _ = Thread.interrupted();
             producer.close();
             producer = null;
         }

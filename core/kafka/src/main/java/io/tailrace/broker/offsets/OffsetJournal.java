@@ -106,7 +106,7 @@ public final class OffsetJournal {
         offsets.forEach((input, offset) -> {
             byte[] key = Bytes.utf8(input.topic() + " " + input.partition()).array();
             byte[] value = Bytes.utf8(Long.toString(offset.offset())).array();
-            var unused = producer.send(
+            var _ = producer.send(
                     new ProducerRecord<>(journalPartition.topic(), 0, key, value), (metadata, failure) -> {});
         });
     }

@@ -68,7 +68,7 @@ final class TopicCreator {
             KafkaFutureImpl<CreateTopicsResult.TopicMetadataAndConfig> result = new KafkaFutureImpl<>();
             results.put(topic.name(), result);
             KafkaFuture<Void> future = Objects.requireNonNull(firstAttempt.get(topic.name()));
-            var unused = future.whenComplete((ignored, error) -> {
+            var _ = future.whenComplete((ignored, error) -> {
                 if (error == null || !isPolicyError(error)) {
                     finish(topic, future, result);
                 } else {

@@ -224,7 +224,7 @@ public final class TopicProvisioner {
             // The router's client for creations is created at its first call.
             return CompletableFuture.failedFuture(noClient);
         }
-        var unused = created.whenComplete((ignored, error) -> {
+        var _ = created.whenComplete((ignored, error) -> {
             if (error == null) {
                 logCreated(spec);
                 result.complete(null);

@@ -64,7 +64,7 @@ class ByteProducerTest {
         String topic = stack.createTopic("rows", 1);
         KafkaProducer<byte[], byte[]> producer = inTransaction(stack, topic, 60_000);
         try {
-            var unused = producer.send(record(topic, "x".repeat(2 << 20)));
+            var _ = producer.send(record(topic, "x".repeat(2 << 20)));
             assertThatThrownBy(producer::commitTransaction).isInstanceOf(RecordTooLargeException.class);
         } finally {
             producer.close(Duration.ZERO);
@@ -78,7 +78,7 @@ class ByteProducerTest {
         try (KafkaProducer<byte[], byte[]> producer = inTransaction(stack, topic, 3_000)) {
             try {
                 // The callback holds the network thread.
-                var unused = producer.send(record(topic, "first"), (metadata, failure) -> released.join());
+                var _ = producer.send(record(topic, "first"), (metadata, failure) -> released.join());
                 assertThatThrownBy(producer::commitTransaction)
                         .isInstanceOf(TimeoutException.class)
                         .hasMessage("Kafka did not acknowledge the records of a transaction within 3000 ms");
@@ -161,7 +161,7 @@ class ByteProducerTest {
             producer.send(record("deleted", "first")).get();
             admin.deleteTopics(Set.of("deleted")).all().get();
 
-            try (EmbeddedBroker unused = EmbeddedBroker.builder().joining(first).start()) {
+            try (var _ = EmbeddedBroker.builder().joining(first).start()) {
                 Awaitility.await()
                         .atMost(Duration.ofMinutes(1))
                         .until(() -> watch.cluster().nodes().size() == 2);

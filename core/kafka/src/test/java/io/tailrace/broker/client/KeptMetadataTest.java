@@ -63,7 +63,7 @@ class KeptMetadataTest {
         try (var producer = KafkaClients.producer(writer);
                 var consumer = KafkaClients.consumer(reader)) {
             subscribe(consumer, topic);
-            var unused = producer.send(new ProducerRecord<>(topic, new byte[RECORD_BYTES]));
+            var _ = producer.send(new ProducerRecord<>(topic, new byte[RECORD_BYTES]));
             pollUntil(consumer, () -> records.get() == 1);
             if (refreshesBehindFetch) {
                 // The next fetch now waits in the broker, and a refresh falls due.

@@ -39,8 +39,7 @@ class PollLimitTest {
         KafkaConfig kafka = new KafkaConfig(stack.bootstrapServers(), Map.of("compression.type", "lz4"));
         try (var producer = KafkaClients.producer(ClientSettings.producer(kafka))) {
             for (int row = 0; row < partitionCount * rowsPerPartition; row++) {
-                var unused =
-                        producer.send(new ProducerRecord<>(topic, row % partitionCount, null, new byte[ROW_BYTES]));
+                var _ = producer.send(new ProducerRecord<>(topic, row % partitionCount, null, new byte[ROW_BYTES]));
             }
         }
 

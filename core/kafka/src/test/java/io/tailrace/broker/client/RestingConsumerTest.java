@@ -36,7 +36,7 @@ class RestingConsumerTest {
         KafkaConfig kafka = new KafkaConfig(stack.bootstrapServers(), Map.of());
         try (var producer = KafkaClients.producer(ClientSettings.producer(kafka));
                 RestingConsumer consumer = consumer(kafka)) {
-            var unused = producer.send(new ProducerRecord<>(topic, 1, new byte[1], null));
+            var _ = producer.send(new ProducerRecord<>(topic, 1, new byte[1], null));
             consumer.assign(List.of(first));
             consumer.seek(first, 0);
 

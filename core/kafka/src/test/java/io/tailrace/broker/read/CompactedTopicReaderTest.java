@@ -155,7 +155,7 @@ class CompactedTopicReaderTest {
     }
 
     private static void send(KafkaProducer<byte[], byte[]> producer, String topic, String key, @Nullable String value) {
-        var unused = producer.send(new ProducerRecord<>(
+        var _ = producer.send(new ProducerRecord<>(
                 topic,
                 key.getBytes(StandardCharsets.UTF_8),
                 value == null ? null : value.getBytes(StandardCharsets.UTF_8)));

@@ -216,7 +216,7 @@ final class TimeChart {
         Instant since = cluster.get(0).since();
         String x = percent(x(since));
         List<IncidentEntry> worstFirst = cluster.stream()
-                .sorted(Comparator.comparing(incident -> -MILDEST_FIRST.indexOf(tone(incident))))
+                .sorted(Comparator.comparingInt(incident -> -MILDEST_FIRST.indexOf(tone(incident))))
                 .toList();
         String lines = worstFirst.stream()
                 .limit(MAX_TOOLTIP_LINES)

@@ -361,7 +361,7 @@ class DeadLetterPagesTest {
                                 error.apply(n))
                         .forEach((name, value) -> letter.headers()
                                 .add(name.key(), Bytes.utf8(value).array()));
-                var unused = producer.send(letter);
+                var _ = producer.send(letter);
             }
         }
     }

@@ -161,7 +161,7 @@ class ConsoleMountTest {
                 Map.of("bootstrap.servers", stack.bootstrapServers(), "max.in.flight.requests.per.connection", 1);
         try (var producer = new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer())) {
             for (int n = 0; n < 51; n++) {
-                var unused = producer.send(
+                var _ = producer.send(
                         new ProducerRecord<>(stack.namespace() + ".events.dlq", "x".repeat(200) + n, "{}"));
             }
         }

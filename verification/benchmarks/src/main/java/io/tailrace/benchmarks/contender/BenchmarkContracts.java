@@ -26,7 +26,7 @@ final class BenchmarkContracts {
     static void publish(TailraceConfig config) {
         ContractsConfig contracts = ContractsConfig.of(config);
         // A name without a contract would pass unchecked, and look fast.
-        var unused = contractOf(contracts, EventKind.CHECKED);
+        var _ = contractOf(contracts, EventKind.CHECKED);
         Contract contract = contractOf(contracts, EventKind.ENCODED);
         String subject = contracts.subject(EventKind.ENCODED.topic(), contract);
         Registry registry = Formats.require("the benchmark")

@@ -81,7 +81,7 @@ public final class ContenderProcess implements Callable<Integer> {
                         continue;
                     }
                     // Throws if the pipeline has failed.
-                    var unused = pipeline.delivered();
+                    var _ = pipeline.delivered();
                     System.out.println(USAGE + new ResourceUsage(CpuTimes.now(postmaster), heap.maxMiB()).json());
                     heap.reset();
                 }

@@ -87,7 +87,7 @@ public final class Noise {
 
     private void pause(Duration time) {
         try {
-            var unused = ended.await(time.toMillis(), TimeUnit.MILLISECONDS);
+            var _ = ended.await(time.toMillis(), TimeUnit.MILLISECONDS);
         } catch (InterruptedException e) {
             throw interrupted(e);
         }

@@ -92,7 +92,7 @@ final class BusyCases {
             service.runTraffic("warm-", 10_000 / trial.process.divisor() / (1 + subscriptions));
             long ran = service.pipeline.delivered();
             service.insert(Installation.COMMANDS, "'job-0'", "'import'", commands);
-            var unused = Wait.until(ONE_KEY_TIME, 50, () -> service.pipeline.delivered() >= ran + commands);
+            var _ = Wait.until(ONE_KEY_TIME, 50, () -> service.pipeline.delivered() >= ran + commands);
             trial.put("one key's backlog", RATE, (double) trial.sql.number("""
                     WITH run AS (SELECT number, began_micros FROM effect WHERE key = 'import')
                     SELECT (count(*) * 1e6 / (max(began_micros) - min(began_micros)))::bigint

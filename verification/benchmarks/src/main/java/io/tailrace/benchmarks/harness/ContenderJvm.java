@@ -46,7 +46,7 @@ public final class ContenderJvm extends JavaProcess {
     /** Lets the JVM exit by itself, so that it writes its profile. Kills it if that takes long. */
     void stop() {
         send(ContenderProcess.STOP);
-        var unused = Wait.until(STOP_TIMEOUT, 50, () -> !isAlive());
+        var _ = Wait.until(STOP_TIMEOUT, 50, () -> !isAlive());
         kill();
     }
 }

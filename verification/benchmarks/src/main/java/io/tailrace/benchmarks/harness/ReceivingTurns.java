@@ -94,7 +94,7 @@ public final class ReceivingTurns {
             Wait.untilNanoTime(startNanos + row * 1_000_000_000L / rowsPerSecond);
             sentMicros[row] = nowMicros();
             // An event that cannot be sent fails the turn as a missing one.
-            var unused = immediate.send(records.get(row));
+            var _ = immediate.send(records.get(row));
         }
         awaitEffects();
         ArrivalTimes starts = new ArrivalTimes(rows);
@@ -117,7 +117,7 @@ public final class ReceivingTurns {
         transactional.beginTransaction();
         for (ProducerRecord<String, String> record : records) {
             // The commit throws if one has failed.
-            var unused = transactional.send(record);
+            var _ = transactional.send(record);
         }
         transactional.flush();
     }

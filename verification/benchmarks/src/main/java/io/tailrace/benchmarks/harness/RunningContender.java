@@ -81,7 +81,7 @@ public final class RunningContender implements AutoCloseable {
 
     /** Waits until these JVMs have little to do. Gives up soon, because a cold JVM compiles for minutes. */
     static void awaitQuiet(List<RunningContender> all) {
-        var unused = Wait.until(QUIET_TIMEOUT, 0, () -> {
+        var _ = Wait.until(QUIET_TIMEOUT, 0, () -> {
             List<Duration> before = all.stream().map(each -> each.jvm.cpuTime()).toList();
             Wait.millis(QUIET_WINDOW.toMillis());
             return IntStream.range(0, all.size())

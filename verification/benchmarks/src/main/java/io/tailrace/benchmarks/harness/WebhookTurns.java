@@ -61,7 +61,7 @@ public final class WebhookTurns {
                 .texts("SELECT " + RowSql.PAYLOAD + " FROM (SELECT 0 AS n) one")
                 .get(0);
         for (Sender sender : senders) {
-            var unused = burst(sender, PER_TRANSACTION);
+            var _ = burst(sender, PER_TRANSACTION);
             settle(sender);
         }
     }

@@ -54,7 +54,7 @@ public final class SwarmTenants implements RunInterceptor {
     public void around(RunInfo run, Next next) {
         OF_THREAD.set(new Tenant(run.origin().tenantId()));
         try {
-            var unused = next.proceed();
+            var _ = next.proceed();
         } finally {
             OF_THREAD.set(new Tenant("outside of a run"));
         }

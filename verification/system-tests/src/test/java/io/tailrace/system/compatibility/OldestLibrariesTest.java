@@ -105,7 +105,7 @@ class OldestLibrariesTest {
             throw new IllegalStateException("The class files lack " + OPTIONAL);
         }
         for (String name : names) {
-            var unused = Class.forName(name, false, ClassLoader.getSystemClassLoader())
+            var _ = Class.forName(name, false, ClassLoader.getSystemClassLoader())
                     .getDeclaredConstructors();
         }
     }

@@ -184,7 +184,7 @@ class AgedInstallationTest {
         try (Producer<byte[], byte[]> producer = producer(pipeline)) {
             for (int n = 0; n < ACTIONS; n++) {
                 for (ConsumerRecord<byte[], byte[]> sample : samples.actions()) {
-                    var unused = producer.send(new ProducerRecord<>(
+                    var _ = producer.send(new ProducerRecord<>(
                             topic, 0, Bytes.utf8(key(sample) + n).array(), sample.value()));
                 }
             }

@@ -73,7 +73,7 @@ final class DrillWorkload implements AutoCloseable {
                 return count(committed, events).missing().isEmpty();
             };
             // After a timeout, the counts show what is missing.
-            var unused = Wait.until(TIMEOUT, 100, hasArrived);
+            var _ = Wait.until(TIMEOUT, 100, hasArrived);
         }
         return count(committed, events);
     }

@@ -170,28 +170,26 @@ final class SimulatedExecutor {
     private Processed claimAndHandle(Connection connection, DueRecord head, List<DueRecord> laterRecords)
             throws SQLException {
         Claim claim = SimulatedTransaction.of(head).claim(table, connection, head);
-        switch (claim.verdict()) {
+        return switch (claim.verdict()) {
             case BUSY, UNSEEN -> {
                 connection.rollback();
-                return Processed.RETRY_LATER;
+                yield Processed.RETRY_LATER;
             }
             case GONE -> {
                 connection.rollback();
-                return finished(head, ExecutorReply.rowGone(head, claim));
+                yield finished(head, ExecutorReply.rowGone(head, claim));
             }
             case SETTLED -> {
                 connection.commit();
-                return done(head, claim);
+                yield done(head, claim);
             }
             case EARLY -> {
                 connection.rollback();
-                return claim.waitMillis() < MAX_LOCAL_WAIT_MILLIS
+                yield claim.waitMillis() < MAX_LOCAL_WAIT_MILLIS
                         ? Processed.RETRY_LATER
                         : finished(head, ExecutorReply.early(head, claim.requireRow(), claim.waitMillis()));
             }
-            case REPEAT, DEAD -> {
-                return repeatReply(connection, head, laterRecords, claim);
-            }
+            case REPEAT, DEAD -> repeatReply(connection, head, laterRecords, claim);
             case BEHIND -> {
                 List<DueRecord> all = new ArrayList<>(List.of(head));
                 all.addAll(laterRecords);
@@ -199,15 +197,12 @@ final class SimulatedExecutor {
                         claim.requireRow().progress().place(), head.row().place());
                 Processed result = stampBlocked(connection, own.packed() - 1, all, claim.blockerId());
                 connection.commit();
-                return result.finished().contains(head) ? result : Processed.RETRY_LATER;
+                yield result.finished().contains(head) ? result : Processed.RETRY_LATER;
             }
-            case RUN -> {
-                return handleClaimed(connection, head, laterRecords, claim);
-            }
+            case RUN -> handleClaimed(connection, head, laterRecords, claim);
             case EXPIRED ->
                 throw new IllegalStateException("Unexpected expired lease: the simulation has no external handlers");
-        }
-        throw new IllegalStateException(claim.verdict() + " is not supported by the simulation");
+        };
     }
 
     private Processed repeatReply(Connection connection, DueRecord head, List<DueRecord> laterRecords, Claim claim)
