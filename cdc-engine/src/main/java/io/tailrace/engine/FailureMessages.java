@@ -62,6 +62,7 @@ final class FailureMessages {
         return error instanceof KafkaException ? KafkaErrors.describeAtStart(error, kafka) : error.toString();
     }
 
+    @SuppressWarnings("ReferenceEquality") // Exceptions have no equality of their own.
     static String describe(Optional<Throwable> cause) {
         if (cause.isEmpty()) {
             return "Debezium has stopped";

@@ -128,6 +128,10 @@ class DroppedMarkerTest {
 
     @Test
     void rowsWhoseAbortMarkerWasDroppedAreCapturedOnce(Stack stack) throws SQLException {
+        dropAbortMarker(stack);
+    }
+
+    private void dropAbortMarker(Stack stack) throws SQLException {
         TailraceConfig config = prepare(stack);
         try (Outage outage = new Outage(stack, config, config.topicNames().rawEvents(), PublishStep.BEFORE_COMMIT)) {
             outage.assertCapturedOnce();
@@ -139,7 +143,7 @@ class DroppedMarkerTest {
     void rowsAreCapturedOnceUnderTheOlderTransactionProtocol(Stack stack) throws SQLException {
         setTransactionVersion(1, FeatureUpdate.UpgradeType.SAFE_DOWNGRADE);
         try {
-            rowsWhoseAbortMarkerWasDroppedAreCapturedOnce(stack);
+            dropAbortMarker(stack);
         } finally {
             setTransactionVersion(2, FeatureUpdate.UpgradeType.UPGRADE);
         }

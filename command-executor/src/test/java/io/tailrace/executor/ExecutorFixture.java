@@ -170,7 +170,6 @@ final class ExecutorFixture implements AutoCloseable {
         write(config.topicNames().redelivery(Topics.COMMANDS), id, key, headers.build());
     }
 
-    /** Sends an event to a destination topic. */
     /** Creates the subscriptions' stream with one partition, which {@code billing} then reads from its start. */
     String createStream() {
         String topic = stack.createTopic("subscription-stream", 1);

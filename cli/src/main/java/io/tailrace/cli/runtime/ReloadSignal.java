@@ -26,6 +26,7 @@ final class ReloadSignal {
      *
      * @param onReload runs on a separate thread and must return quickly
      */
+    @SuppressWarnings("ReferenceEquality") // A proxy equals only itself.
     static void install(Runnable onReload) {
         boolean hadTerminal = hasTerminal();
         try {

@@ -204,6 +204,7 @@ final class GuardedConnection implements AutoCloseable {
                     operation + " is refused: it would affect later commands on this pooled connection; " + advice);
         }
 
+        @SuppressWarnings("ReferenceEquality") // A proxy equals only itself.
         private @Nullable Object invokeObjectMethod(Object proxy, String method, Object @Nullable [] arguments) {
             return switch (method) {
                 case "equals" -> arguments != null && proxy == arguments[0];

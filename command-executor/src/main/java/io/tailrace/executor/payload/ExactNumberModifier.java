@@ -79,7 +79,7 @@ final class ExactNumberModifier extends BeanDeserializerModifier {
                     return next;
                 }
 
-                /** Jackson may convert through a double, which rounds above 2^53. */
+                // Jackson may convert through a double, which rounds above 2^53.
                 @Override
                 public long getValueAsLong() throws IOException {
                     return parser.hasToken(JsonToken.VALUE_NUMBER_FLOAT)

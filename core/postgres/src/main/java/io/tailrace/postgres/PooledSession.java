@@ -117,6 +117,7 @@ final class PooledSession implements InvocationHandler {
         }
     }
 
+    @SuppressWarnings("ReferenceEquality") // A proxy equals only itself.
     private static @Nullable Object delegate(Object proxy, Object target, Method method, Object @Nullable [] arguments)
             throws Throwable {
         if (method.getName().equals("equals") && arguments != null) {

@@ -105,7 +105,7 @@ final class ExactNumberModifier extends ValueDeserializerModifier {
                     return next;
                 }
 
-                /** Jackson may convert through a double, which rounds above 2^53. */
+                // Jackson may convert through a double, which rounds above 2^53.
                 @Override
                 public long getValueAsLong() {
                     return parser.hasToken(JsonToken.VALUE_NUMBER_FLOAT)

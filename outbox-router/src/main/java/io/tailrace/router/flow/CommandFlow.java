@@ -273,6 +273,7 @@ final class CommandFlow {
      * Resumes a paused event. Its lane is in this task, because both topics are partitioned by the ordering key. If the
      * subscription is no longer configured, the event waits until it is.
      */
+    @SuppressWarnings("ReferenceEquality") // There is one flow for each channel.
     private Plan resumeEvent(DecodedRecord control) {
         String name = control.record().text(HeaderName.SUBSCRIPTION);
         RedeliveryFlow flow = subscriptions.find(name);

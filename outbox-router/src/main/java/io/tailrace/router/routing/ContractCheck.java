@@ -71,6 +71,7 @@ public final class ContractCheck {
      *
      * @param topics returns the event's destinations; it is called only if there is a rule or a tag
      */
+    @SuppressWarnings("ReferenceEquality") // NONE is a single instance.
     boolean mayNeedEncryption(RowName name, int version, Supplier<List<String>> topics) {
         if (schemas == SchemaLookup.NONE) {
             return false;

@@ -65,7 +65,8 @@ class DeadLetterCounterTest {
                 .build();
         String key = random.nextBoolean() ? rowId : DeadLetterIds.of(channel, rowId, headers);
         byte[] value = random.nextBoolean() ? new byte[0] : null;
-        var record = new ConsumerRecord<>("dlq", 0, 0, Bytes.utf8(key).array(), value);
+        var record =
+                new ConsumerRecord<byte[], byte[]>("dlq", 0, 0, Bytes.utf8(key).array(), value);
         if (value != null || random.nextBoolean()) {
             KafkaHeaders.toKafka(headers).forEach(record.headers()::add);
         }

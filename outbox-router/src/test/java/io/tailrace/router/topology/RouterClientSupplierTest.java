@@ -32,8 +32,7 @@ class RouterClientSupplierTest {
 
     private static final Duration POLL_TIMEOUT = Duration.ofMillis(100);
 
-    /** A paused Kafka Streams keeps polling and would buffer the records in memory. */
-    /** Runs in its own thread, because a thread keeps the pacer through which it has polled. */
+    /** A paused Kafka Streams keeps polling and would buffer the records in memory. The test runs in its own thread, because a thread keeps the pacer through which it has polled. */
     @Test
     @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
     void consumerReturnsNoRecordsWhileGateIsPaused(Stack stack) throws Exception {

@@ -54,6 +54,7 @@ final class TableResults {
     }
 
     /** Adds a sentence for the end of the report, and returns it. */
+    @SuppressWarnings("AnnotateFormatMethod") // The annotation would need a library.
     String note(String format, Object... values) {
         String note = String.format(Locale.ROOT, format, values);
         notes.add(note);

@@ -31,7 +31,7 @@ public final class MovedTableVerbs {
         }
     }
 
-    private abstract static class TableVerb extends Verb {
+    abstract static class TableVerb extends Verb {
 
         @Mixin
         private final SingleSourceOption config = new SingleSourceOption();

@@ -90,6 +90,7 @@ public record ErrorDetails(String errorClass, String message, String stack) {
     }
 
     /** Formats only the top frames of each cause, so that the root cause fits within the size limit. */
+    @SuppressWarnings("ReferenceEquality") // Exceptions have no equality of their own.
     private static String formatStack(Throwable error, UnaryOperator<String> mask) {
         StringBuilder out = new StringBuilder();
         Set<Throwable> seen = Collections.newSetFromMap(new IdentityHashMap<>());

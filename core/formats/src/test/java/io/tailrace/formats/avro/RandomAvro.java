@@ -219,53 +219,31 @@ final class RandomAvro {
     }
 
     private static JsonNode jsonOf(Object value) {
-        switch (value) {
-            case Boolean truth -> {
-                return BooleanNode.valueOf(truth);
-            }
-            case BigDecimal number -> {
-                return DecimalNode.valueOf(number);
-            }
-            case Float number -> {
-                return DecimalNode.valueOf(new BigDecimal(Numbers.text(number)));
-            }
-            case Double number -> {
-                return DecimalNode.valueOf(new BigDecimal(Numbers.text(number)));
-            }
-            case Number number -> {
-                return LongNode.valueOf(number.longValue());
-            }
-            default -> {
-                return TextNode.valueOf(textOf(value));
-            }
-        }
+        return switch (value) {
+            case Boolean truth -> BooleanNode.valueOf(truth);
+            case BigDecimal number -> DecimalNode.valueOf(number);
+            case Float number -> DecimalNode.valueOf(new BigDecimal(Numbers.text(number)));
+            case Double number -> DecimalNode.valueOf(new BigDecimal(Numbers.text(number)));
+            case Number number -> LongNode.valueOf(number.longValue());
+            default -> TextNode.valueOf(textOf(value));
+        };
     }
 
     @SuppressWarnings("ByteBufferBackingArray") // The buffer wraps a whole array.
     private static String textOf(Object value) {
-        switch (value) {
-            case ByteBuffer bytes -> {
-                return Base64.getEncoder().encodeToString(bytes.array());
-            }
-            case GenericData.Fixed fixed -> {
-                return Base64.getEncoder().encodeToString(fixed.bytes());
-            }
-            case LocalTime time -> {
-                return DateTimeFormatter.ISO_LOCAL_TIME.format(time);
-            }
-            case LocalDateTime local -> {
-                return DateTimeFormatter.ISO_LOCAL_DATE_TIME.format(local);
-            }
+        return switch (value) {
+            case ByteBuffer bytes -> Base64.getEncoder().encodeToString(bytes.array());
+            case GenericData.Fixed fixed -> Base64.getEncoder().encodeToString(fixed.bytes());
+            case LocalTime time -> DateTimeFormatter.ISO_LOCAL_TIME.format(time);
+            case LocalDateTime local -> DateTimeFormatter.ISO_LOCAL_DATE_TIME.format(local);
             case TimePeriod period -> {
                 String seconds = BigDecimal.valueOf(period.getMillis(), 3)
                         .stripTrailingZeros()
                         .toPlainString();
-                return "P" + period.getMonths() + "M" + period.getDays() + "DT" + seconds + "S";
+                yield "P" + period.getMonths() + "M" + period.getDays() + "DT" + seconds + "S";
             }
-            default -> {
-                return value.toString();
-            }
-        }
+            default -> value.toString();
+        };
     }
 
     private BigDecimal decimal(int precision, int scale) {

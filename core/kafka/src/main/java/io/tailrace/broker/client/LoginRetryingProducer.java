@@ -67,6 +67,7 @@ public final class LoginRetryingProducer {
         current().close(timeout);
     }
 
+    @SuppressWarnings("ReferenceEquality") // Only this very producer counts.
     private synchronized void onFailure(KafkaProducer<byte[], byte[]> delegate, Exception failure) {
         loginFailed |= delegate == producer && FailureKinds.hasCause(failure, AuthenticationException.class);
     }

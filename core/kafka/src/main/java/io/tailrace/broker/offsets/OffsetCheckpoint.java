@@ -293,8 +293,8 @@ public record OffsetCheckpoint(TailraceConfig config, String group) {
     }
 
     private Map<TopicPartition, OffsetAndMetadata> parse(Admin admin, @Nullable String text) {
-        List<String[]> rows = Stream.ofNullable(text)
-                .flatMap(String::lines)
+        List<String[]> rows = Objects.requireNonNullElse(text, "")
+                .lines()
                 .map(line -> line.split(" ", 5))
                 .filter(row -> !row[2].equals(BAR))
                 .toList();

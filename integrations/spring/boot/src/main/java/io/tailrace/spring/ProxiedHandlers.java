@@ -52,6 +52,7 @@ final class ProxiedHandlers {
         return problems;
     }
 
+    @SuppressWarnings("ReferenceEquality") // The wrapping may return the very same bean.
     CommandHandler adapt(CommandHandler bean) {
         var handle = new AdvisedMethod(HANDLE, AopProxyUtils.ultimateTargetClass(bean));
         boolean external = bean instanceof ExternalHandler;
@@ -86,6 +87,7 @@ final class ProxiedHandlers {
         return (CommandHandler) wrap(outer, wrapper, null);
     }
 
+    @SuppressWarnings("ReferenceEquality") // The wrapping may return the very same bean.
     EventHandler adapt(EventHandler bean) {
         var written = new AdvisedMethod(
                 bean instanceof EventPayloadHandler ? TYPED_EVENT : EVENT, AopProxyUtils.ultimateTargetClass(bean));
@@ -164,6 +166,7 @@ final class ProxiedHandlers {
      *
      * @param outside a default method that is not passed on, so that its own call goes through the receiver's advice
      */
+    @SuppressWarnings("ReferenceEquality") // A proxy equals only itself.
     private static Object wrap(Object receiver, Object wrapper, @Nullable Method outside) {
         Class<?> marker = wrapper instanceof HandlerWrapper ? HandlerWrapper.class : HandlerWrapper.OfEvents.class;
         // Of the interfaces that have a method, the first decides which one the proxy reports.

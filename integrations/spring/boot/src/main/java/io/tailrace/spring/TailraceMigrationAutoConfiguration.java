@@ -99,6 +99,7 @@ public class TailraceMigrationAutoConfiguration {
     static class WithFlyway {
         /** A class would have bridge methods with a type that the Flyway of Boot 3.5 lacks, so Spring could not inspect it. */
         @Bean
+        @SuppressWarnings("ReferenceEquality") // A proxy equals only itself.
         Callback tailraceFlywayCallback(SpringMigration migration) {
             InvocationHandler methods = (proxy, method, arguments) -> switch (method.getName()) {
                 case "supports" -> arguments[0] == Event.BEFORE_MIGRATE;

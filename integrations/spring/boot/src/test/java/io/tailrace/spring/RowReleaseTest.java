@@ -267,6 +267,7 @@ class RowReleaseTest {
         Object answer(Method method, Object[] arguments) throws Exception;
     }
 
+    @SuppressWarnings("ReferenceEquality") // A proxy equals only itself.
     private static <T> T proxy(Class<T> type, Calls calls) {
         return type.cast(Proxy.newProxyInstance(
                 type.getClassLoader(), new Class<?>[] {type}, (self, method, arguments) -> switch (method.getName()) {

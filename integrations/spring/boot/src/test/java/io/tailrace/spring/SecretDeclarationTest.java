@@ -8,6 +8,7 @@ import io.tailrace.schema.SecretDeclaration;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.jdbc.autoconfigure.DataSourceAutoConfiguration;
@@ -62,7 +63,7 @@ class SecretDeclarationTest {
                         "spring.datasource.url=" + stack.jdbcUrl(), "tailrace.redact.events[sales.*][0]=card");
     }
 
-    private static List<String> stored(Stack stack) {
+    private static List<@Nullable String> stored(Stack stack) {
         return new JdbcTemplate(new DriverManagerDataSource(stack.jdbcUrl()))
                 .queryForList("SELECT concat_ws(' ', kind, pattern, path) FROM tailrace.secret_path", String.class);
     }

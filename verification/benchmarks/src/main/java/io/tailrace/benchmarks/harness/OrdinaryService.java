@@ -196,7 +196,7 @@ public final class OrdinaryService {
         }
     }
 
-    private abstract static class Subscriber implements EventHandler {
+    abstract static class Subscriber implements EventHandler {
         @Override
         public String subscription() {
             return SUBSCRIPTIONS.get(EVENT_HANDLERS.indexOf(getClass()));

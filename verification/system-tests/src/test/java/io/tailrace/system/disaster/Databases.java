@@ -166,7 +166,7 @@ final class Databases implements AutoCloseable {
                 }
             }
 
-            /** The server may delete a file meanwhile. */
+            // The server may delete a file meanwhile.
             @Override
             public FileVisitResult visitFileFailed(Path path, IOException error) throws IOException {
                 return error instanceof NoSuchFileException

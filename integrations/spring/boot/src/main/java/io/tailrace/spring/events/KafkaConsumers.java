@@ -62,11 +62,9 @@ public final class KafkaConsumers {
     private static Stream<Class<?>> classOf(ConfigurableListableBeanFactory beans, String name) {
         try {
             Class<?> type = beans.getType(name, false);
-            return Stream.ofNullable(
-                            type != null && Proxy.isProxyClass(type)
-                                    ? AutoProxyUtils.determineTargetClass(beans, name)
-                                    : type)
-                    .map(ClassUtils::getUserClass);
+            Class<?> target =
+                    type != null && Proxy.isProxyClass(type) ? AutoProxyUtils.determineTargetClass(beans, name) : type;
+            return target == null ? Stream.empty() : Stream.of(ClassUtils.getUserClass(target));
         } catch (RuntimeException | LinkageError lacksAnOptionalClass) {
             return Stream.empty();
         }
