@@ -57,7 +57,7 @@ final class OmittedValues {
         return inclusion.getValueInclusion() == Include.NON_DEFAULT;
     }
 
-    /** Reads an absent primitive parameter as 0 or false if the mapper leaves that out. An explicit null stays an error. */
+    /** Reads an absent primitive parameter as 0 or false only if the mapper leaves that out. An explicit null stays an error. */
     static final class PrimitiveDeserializer extends DelegatingDeserializer {
 
         private final Class<?> type;
@@ -78,14 +78,19 @@ final class OmittedValues {
         public ValueDeserializer<?> createContextual(DeserializationContext context, @Nullable BeanProperty property) {
             ValueDeserializer<?> delegate =
                     context.handleSecondaryContextualization(_delegatee, property, context.constructType(type));
-            return property != null && isOmitted(property, context.getConfig())
-                    ? new PrimitiveDeserializer(delegate, type, true)
-                    : delegate;
+            return property == null
+                    ? delegate
+                    : new PrimitiveDeserializer(delegate, type, isOmitted(property, context.getConfig()));
         }
 
         @Override
         public Object getAbsentValue(DeserializationContext context) {
-            return omitted ? ClassUtil.defaultValue(type) : super.getAbsentValue(context);
+            if (omitted) {
+                return ClassUtil.defaultValue(type);
+            }
+            // Jackson's own deserializers refuse a null here, but newer ones read an absent value as 0.
+            getNullValue(context);
+            return super.getAbsentValue(context);
         }
     }
 }
