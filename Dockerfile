@@ -17,6 +17,8 @@ RUN --mount=type=cache,target=/root/.m2 \
  && mv /third-party/*-"${cli#*/cli-}" /own
 
 FROM eclipse-temurin:25-jre
+# The runbooks read a part's endpoints with curl.
+RUN apt-get update -q && apt-get install -qy --no-install-recommends curl && rm -rf /var/lib/apt/lists/*
 # Both directories are open to all, because some platforms choose the user and group ids.
 # The JVM reads jvm.flags before JAVA_TOOL_OPTIONS, so that variable can override it.
 # The heap gets half of the container's memory. The router needs the rest off-heap.

@@ -120,7 +120,7 @@ download_kubernetes() {
 
 # Puts a JDK, a Maven and a Node.js of the required versions on the PATH, where those of the machine are older or absent.
 provide_languages() {
-    if [[ ! $(javac -version 2>/dev/null) =~ ^javac\ (2[5-9]|[3-9][0-9]) ]] && has micromamba; then
+    if [[ ! $("${JAVA_HOME:+$JAVA_HOME/bin/}javac" -version 2>/dev/null) =~ ^javac\ (2[5-9]|[3-9][0-9]) ]] && has micromamba; then
         micromamba create -y -q -p "$work/jdk" -c conda-forge openjdk=25
         export JAVA_HOME=$work/jdk/lib/jvm
         PATH=$JAVA_HOME/bin:$PATH

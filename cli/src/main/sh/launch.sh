@@ -94,7 +94,7 @@ no_java() {
     if on_macos; then
         die "Install one, for example:  brew install openjdk"
     else
-        die "Install one, for example:  apt-get install openjdk-25-jdk-headless   (Debian, Ubuntu)"
+        die "Install one, for example:  apt-get install openjdk-25-jdk-headless   (Debian 13, Ubuntu), or Eclipse Temurin"
     fi
 }
 

@@ -61,9 +61,7 @@ public final class StandardOutput {
     }
 
     private static Charset terminalCharset() {
-        // stdout.encoding exists since Java 19.
-        String name = System.getProperty("stdout.encoding", System.getProperty("native.encoding", "UTF-8"));
-        return Charset.isSupported(name) ? Charset.forName(name) : StandardCharsets.UTF_8;
+        return Charset.forName(System.getProperty("stdout.encoding"), StandardCharsets.UTF_8);
     }
 
     /** Records the first write error. Used only by the main thread. */

@@ -287,7 +287,7 @@ class WebhookClientTest {
     }
 
     /**
-     * A request that used the common pool would start a thread on two processors, and wait for ever on more. The limit
+     * A request that used the common pool would wait for ever. The limit
      * leaves room for the client's pool and for other threads of the JVM.
      */
     @ParameterizedTest

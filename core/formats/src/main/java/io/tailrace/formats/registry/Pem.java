@@ -52,9 +52,7 @@ final class Pem {
             throw new KeyStoreException("it has no private key in PKCS#8; openssl pkcs8 -topk8 converts other keys");
         }
         EncryptedPrivateKeyInfo info = new EncryptedPrivateKeyInfo(encrypted.get(0));
-        // For PBES2, which OpenSSL writes, Java 17 gives the cipher's name only as the text of its parameters.
-        String algorithm =
-                info.getAlgName().equals("PBES2") ? info.getAlgParameters().toString() : info.getAlgName();
+        String algorithm = info.getAlgName();
         Cipher cipher = Cipher.getInstance(algorithm);
         cipher.init(
                 Cipher.DECRYPT_MODE,

@@ -68,7 +68,7 @@ public final class HttpClientPipeline implements ContenderPipeline {
     }
 
     /**
-     * At thousands of requests a second, Java 17's pool now and then takes an answer for data on an idle connection, and
+     * At thousands of requests a second, the client's pool now and then takes an answer for data on an idle connection, and
      * closes it. The request has arrived then, and the receiver's count would show if it had not.
      */
     private void send(HttpRequest request) throws IOException, InterruptedException {

@@ -91,7 +91,6 @@ class PayloadCodecTest {
         }
 
         @Override
-        @SuppressWarnings("NullAway") // JDK 17 does not read type annotations from class files.
         public void edit(Map<String, @Nullable Object> payload) {
             payload.putIfAbsent("cents", 7);
         }
