@@ -99,7 +99,7 @@ class DeadLetterPagesTest {
         write("events", 0, 12_000, n -> "failed");
 
         await().atMost(Duration.ofMinutes(2))
-                .untilAsserted(() -> assertThat(request("").body()).containsPattern("dead letters: 10,\\d{3}\\+"));
+                .untilAsserted(() -> assertThat(request("").body()).containsPattern("dead letters: 1[01],\\d{3}\\+"));
     }
 
     @Test

@@ -146,8 +146,10 @@ class OldestLibrariesTest {
                                 && sameParameters(each, call))
                 : Stream.of(type.getDeclaredFields())
                         .anyMatch(each -> each.getName().equals(target.getName()));
+        // An interface also has the methods of Object.
+        Class<?> superclass = type.isInterface() ? Object.class : type.getSuperclass();
         return declared
-                || Stream.concat(Stream.of(type.getInterfaces()), Stream.ofNullable(type.getSuperclass()))
+                || Stream.concat(Stream.of(type.getInterfaces()), Stream.ofNullable(superclass))
                         .anyMatch(parent -> has(parent, target));
     }
 
