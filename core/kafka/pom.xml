@@ -16,7 +16,7 @@
   <description>Kafka client utilities shared by the engine, router, executor and operations.</description>
 
   <properties>
-    <module.name>io.tailrace.broker</module.name>
+    <module.name>io.tailrace.kafka</module.name>
   </properties>
 
   <dependencies>

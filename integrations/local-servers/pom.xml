@@ -16,7 +16,7 @@
   <description>Starts a local PostgreSQL server and Kafka broker for `dev`, `demo` and the tests.</description>
 
   <properties>
-    <module.name>io.tailrace.embedded</module.name>
+    <module.name>io.tailrace.localservers</module.name>
   </properties>
 
   <dependencies>

@@ -6,7 +6,7 @@
     </encoder>
   </appender>
   <logger name="io.tailrace" level="INFO"/>
-  <logger name="io.tailrace.embedded" level="WARN"/>
+  <logger name="io.tailrace.localservers" level="WARN"/>
   <!-- The embedded broker is verbose when tests stop and start it. -->
   <logger name="kafka" level="ERROR"/>
   <logger name="org.apache.kafka" level="ERROR"/>

@@ -1,10 +1,10 @@
 package io.tailrace.engine;
 
 import io.micrometer.core.instrument.MeterRegistry;
-import io.tailrace.broker.client.KafkaPropertiesValidator;
-import io.tailrace.broker.client.Shared;
-import io.tailrace.broker.client.SharedKafka;
-import io.tailrace.broker.history.HistoryRecorder;
+import io.tailrace.kafka.client.KafkaPropertiesValidator;
+import io.tailrace.kafka.client.Shared;
+import io.tailrace.kafka.client.SharedKafka;
+import io.tailrace.kafka.history.HistoryRecorder;
 import io.tailrace.contract.Deadline;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.Part;

@@ -6,7 +6,7 @@ import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.Timer;
-import io.tailrace.broker.history.Activity;
+import io.tailrace.kafka.history.Activity;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.MetricNames;
 import io.tailrace.engine.StartupTimer.StartupStep;

@@ -1,6 +1,6 @@
 package io.tailrace.engine;
 
-import io.tailrace.broker.topic.PartitionHistory;
+import io.tailrace.kafka.topic.PartitionHistory;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.engine.position.WalPosition;
 import io.tailrace.engine.preflight.PreflightCheck;

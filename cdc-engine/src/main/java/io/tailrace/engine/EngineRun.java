@@ -1,6 +1,6 @@
 package io.tailrace.engine;
 
-import io.tailrace.broker.topic.RawCompression;
+import io.tailrace.kafka.topic.RawCompression;
 import io.tailrace.contract.BackgroundLoop;
 import io.tailrace.contract.Deadline;
 import io.tailrace.contract.StartRefused;

@@ -1,6 +1,6 @@
 package io.tailrace.engine;
 
-import io.tailrace.broker.client.KafkaErrors;
+import io.tailrace.kafka.client.KafkaErrors;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.config.SourceConfig;

@@ -1,6 +1,6 @@
 package io.tailrace.engine;
 
-import io.tailrace.broker.read.NewestPosition;
+import io.tailrace.kafka.read.NewestPosition;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.engine.position.WalPosition;

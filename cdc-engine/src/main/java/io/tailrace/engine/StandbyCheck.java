@@ -1,6 +1,6 @@
 package io.tailrace.engine;
 
-import io.tailrace.broker.client.KafkaErrors;
+import io.tailrace.kafka.client.KafkaErrors;
 import io.tailrace.contract.Daemons;
 import io.tailrace.contract.Deadline;
 import io.tailrace.contract.Health;

@@ -3,7 +3,7 @@ package io.tailrace.engine;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import io.tailrace.broker.history.Activity;
+import io.tailrace.kafka.history.Activity;
 import io.tailrace.contract.Health;
 import io.tailrace.engine.debezium.WalLocation;
 import io.tailrace.engine.publish.BatchPublisher;

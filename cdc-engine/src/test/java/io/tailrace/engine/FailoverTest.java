@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.name.Namespace;
 import io.tailrace.contract.name.TableNames;
-import io.tailrace.embedded.EmbeddedPostgres;
+import io.tailrace.localservers.EmbeddedPostgres;
 import io.tailrace.schema.Ownership;
 import io.tailrace.schema.Schema;
 import io.tailrace.schema.Scope;

@@ -3,7 +3,7 @@ package io.tailrace.engine;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.contract.Health;
-import io.tailrace.embedded.harness.TopicScan;
+import io.tailrace.localservers.harness.TopicScan;
 import io.tailrace.testkit.ChildJvm;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.tailrace.broker.topic.Horizon;
+import io.tailrace.kafka.topic.Horizon;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.RedactConfig;
 import io.tailrace.engine.publish.EngineTopics;

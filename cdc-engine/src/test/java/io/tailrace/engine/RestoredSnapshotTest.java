@@ -12,7 +12,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.TableNames;
-import io.tailrace.embedded.EmbeddedPostgres;
+import io.tailrace.localservers.EmbeddedPostgres;
 import io.tailrace.engine.position.WalPosition;
 import io.tailrace.engine.publish.BatchListener;
 import io.tailrace.engine.publish.EngineTopics;

@@ -6,7 +6,7 @@ import io.tailrace.contract.Health;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Namespace;
 import io.tailrace.contract.name.TableNames;
-import io.tailrace.embedded.EmbeddedPostgres;
+import io.tailrace.localservers.EmbeddedPostgres;
 import io.tailrace.engine.recovery.RecoveryRequest;
 import io.tailrace.postgres.format.Lsn;
 import io.tailrace.schema.Ownership;

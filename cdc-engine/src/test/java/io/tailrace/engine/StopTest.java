@@ -8,7 +8,7 @@ import io.tailrace.contract.Deadline;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.TableNames;
-import io.tailrace.embedded.EmbeddedBroker;
+import io.tailrace.localservers.EmbeddedBroker;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import io.tailrace.testkit.TcpProxy;

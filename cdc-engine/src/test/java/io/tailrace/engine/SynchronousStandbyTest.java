@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.tailrace.contract.Health;
-import io.tailrace.embedded.EmbeddedPostgres;
-import io.tailrace.embedded.harness.SqlRunner;
+import io.tailrace.localservers.EmbeddedPostgres;
+import io.tailrace.localservers.harness.SqlRunner;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import java.nio.file.Path;

@@ -1,7 +1,7 @@
 package io.tailrace.cli;
 
 import com.fasterxml.jackson.core.JacksonException;
-import io.tailrace.broker.client.KafkaErrors;
+import io.tailrace.kafka.client.KafkaErrors;
 import io.tailrace.cli.output.ExitCodes;
 import io.tailrace.cli.output.ProgramName;
 import io.tailrace.cli.output.UsageError;
@@ -9,7 +9,7 @@ import io.tailrace.cli.output.VerbFailedException;
 import io.tailrace.contract.SafeText;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.SpellingSuggestion;
-import io.tailrace.embedded.EmbeddedStartException;
+import io.tailrace.localservers.EmbeddedStartException;
 import io.tailrace.operations.OperationFailedException;
 import io.tailrace.postgres.ConnectFailure;
 import io.tailrace.proof.ProofAbortedException;
@@ -61,7 +61,7 @@ final class CliErrorHandler implements IExecutionExceptionHandler, IParameterExc
                     error.getClass().getSimpleName() + ": " + error.getMessage() + KafkaErrors.advice(error)));
             return ExitCodes.FAILED;
         }
-        Optional<String> ioErrorMessage = io.tailrace.broker.client.FailureKinds.causes(error)
+        Optional<String> ioErrorMessage = io.tailrace.kafka.client.FailureKinds.causes(error)
                 .flatMap(cause -> ioErrorMessage(cause).stream())
                 .findFirst();
         if (ioErrorMessage.isPresent()) {

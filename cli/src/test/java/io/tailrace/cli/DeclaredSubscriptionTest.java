@@ -12,7 +12,7 @@ import io.tailrace.cli.runtime.RunningConsole;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.embedded.harness.SqlRunner;
+import io.tailrace.localservers.harness.SqlRunner;
 import io.tailrace.executor.handler.EventHandler;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.handler.Result;

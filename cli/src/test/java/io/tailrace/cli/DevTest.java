@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.sun.net.httpserver.HttpServer;
-import io.tailrace.broker.client.AdminCalls;
-import io.tailrace.broker.client.KafkaClients;
+import io.tailrace.kafka.client.AdminCalls;
+import io.tailrace.kafka.client.KafkaClients;
 import io.tailrace.cli.CliRunner.CliResult;
 import io.tailrace.cli.output.ExitCodes;
 import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.embedded.LocalPorts;
+import io.tailrace.localservers.LocalPorts;
 import io.tailrace.postgres.SessionPurpose;
 import io.tailrace.postgres.Sessions;
 import io.tailrace.runtime.config.ConfigFile;

@@ -3,8 +3,8 @@ package io.tailrace.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.tailrace.broker.client.AdminCalls;
-import io.tailrace.broker.client.KafkaClients;
+import io.tailrace.kafka.client.AdminCalls;
+import io.tailrace.kafka.client.KafkaClients;
 import io.tailrace.cli.CliRunner.CliResult;
 import io.tailrace.runtime.config.ConfigFile;
 import io.tailrace.testkit.ReleasedNames;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.cli.output.ExitCodes;
 import io.tailrace.cli.output.TerminalWriter;
-import io.tailrace.embedded.LocalPorts;
+import io.tailrace.localservers.LocalPorts;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Files;

@@ -2,11 +2,11 @@ package io.tailrace.executor;
 
 import com.zaxxer.hikari.HikariDataSource;
 import io.micrometer.core.instrument.MeterRegistry;
-import io.tailrace.broker.client.BackgroundTasks;
-import io.tailrace.broker.client.FailureKinds;
-import io.tailrace.broker.client.KafkaClients;
-import io.tailrace.broker.client.KafkaErrors;
-import io.tailrace.broker.history.Activity;
+import io.tailrace.kafka.client.BackgroundTasks;
+import io.tailrace.kafka.client.FailureKinds;
+import io.tailrace.kafka.client.KafkaClients;
+import io.tailrace.kafka.client.KafkaErrors;
+import io.tailrace.kafka.history.Activity;
 import io.tailrace.contract.BackgroundLoop;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.Health.State;

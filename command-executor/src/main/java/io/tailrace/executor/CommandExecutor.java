@@ -1,8 +1,8 @@
 package io.tailrace.executor;
 
 import io.micrometer.core.instrument.MeterRegistry;
-import io.tailrace.broker.topic.FittedPart;
-import io.tailrace.broker.topic.TopicDefaults;
+import io.tailrace.kafka.topic.FittedPart;
+import io.tailrace.kafka.topic.TopicDefaults;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.Part;
 import io.tailrace.contract.config.TailraceConfig;

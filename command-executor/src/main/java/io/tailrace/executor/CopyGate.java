@@ -1,6 +1,6 @@
 package io.tailrace.executor;
 
-import io.tailrace.broker.read.NewestPosition;
+import io.tailrace.kafka.read.NewestPosition;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.postgres.CopyCheck;

@@ -1,9 +1,9 @@
 package io.tailrace.executor;
 
-import io.tailrace.broker.client.AdminCalls;
-import io.tailrace.broker.subscription.Enrollments;
-import io.tailrace.broker.topic.OperationsTopic;
-import io.tailrace.broker.topic.RecordedSubscriptions;
+import io.tailrace.kafka.client.AdminCalls;
+import io.tailrace.kafka.subscription.Enrollments;
+import io.tailrace.kafka.topic.OperationsTopic;
+import io.tailrace.kafka.topic.RecordedSubscriptions;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;

@@ -1,6 +1,6 @@
 package io.tailrace.executor;
 
-import io.tailrace.broker.subscription.Enrollment.Span;
+import io.tailrace.kafka.subscription.Enrollment.Span;
 import io.tailrace.contract.Deadline;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.SubscriptionConfig.From;

@@ -1,12 +1,12 @@
 package io.tailrace.executor;
 
-import io.tailrace.broker.client.AdminCalls;
-import io.tailrace.broker.offsets.GroupProgress;
-import io.tailrace.broker.offsets.OffsetCheckpoint;
-import io.tailrace.broker.subscription.CatchUp;
-import io.tailrace.broker.subscription.Enrollment;
-import io.tailrace.broker.topic.PartitionHistory;
-import io.tailrace.broker.topic.RecordedSubscriptions;
+import io.tailrace.kafka.client.AdminCalls;
+import io.tailrace.kafka.offsets.GroupProgress;
+import io.tailrace.kafka.offsets.OffsetCheckpoint;
+import io.tailrace.kafka.subscription.CatchUp;
+import io.tailrace.kafka.subscription.Enrollment;
+import io.tailrace.kafka.topic.PartitionHistory;
+import io.tailrace.kafka.topic.RecordedSubscriptions;
 import io.tailrace.contract.Deadline;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.config.DeadLetterPolicy;

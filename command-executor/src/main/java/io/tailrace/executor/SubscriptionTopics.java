@@ -1,13 +1,13 @@
 package io.tailrace.executor;
 
-import io.tailrace.broker.client.AdminCalls;
-import io.tailrace.broker.offsets.GroupProgress;
-import io.tailrace.broker.topic.PartitionHistory;
-import io.tailrace.broker.topic.TopicCatalog;
-import io.tailrace.broker.topic.TopicProvisioner;
-import io.tailrace.broker.topic.TopicSnapshot;
-import io.tailrace.broker.topic.TopicSpec;
-import io.tailrace.broker.topic.TopicView;
+import io.tailrace.kafka.client.AdminCalls;
+import io.tailrace.kafka.offsets.GroupProgress;
+import io.tailrace.kafka.topic.PartitionHistory;
+import io.tailrace.kafka.topic.TopicCatalog;
+import io.tailrace.kafka.topic.TopicProvisioner;
+import io.tailrace.kafka.topic.TopicSnapshot;
+import io.tailrace.kafka.topic.TopicSpec;
+import io.tailrace.kafka.topic.TopicView;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.executor.consumer.SubscriptionOffsets;
 import java.time.Duration;

@@ -1,6 +1,6 @@
 package io.tailrace.executor;
 
-import io.tailrace.broker.client.KafkaClients;
+import io.tailrace.kafka.client.KafkaClients;
 import io.tailrace.contract.BackgroundLoop;
 import io.tailrace.contract.Deadline;
 import io.tailrace.contract.SafeText;

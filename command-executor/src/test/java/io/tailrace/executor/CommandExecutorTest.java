@@ -5,8 +5,8 @@ import static org.awaitility.Awaitility.await;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import io.tailrace.broker.topic.PartitionHistory;
-import io.tailrace.broker.topic.PartitionHistory.StoredCount;
+import io.tailrace.kafka.topic.PartitionHistory;
+import io.tailrace.kafka.topic.PartitionHistory.StoredCount;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.config.ConfigReader;
 import io.tailrace.contract.config.TailraceConfig;

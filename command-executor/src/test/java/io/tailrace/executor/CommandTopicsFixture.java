@@ -1,6 +1,6 @@
 package io.tailrace.executor;
 
-import io.tailrace.broker.client.ClientSettings;
+import io.tailrace.kafka.client.ClientSettings;
 import io.tailrace.executor.consumer.ExecutorConsumer;
 import java.util.HashMap;
 import java.util.List;

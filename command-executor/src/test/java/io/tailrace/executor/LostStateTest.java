@@ -2,8 +2,8 @@ package io.tailrace.executor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.broker.topic.TopicCatalog;
-import io.tailrace.broker.topic.TopicProvisioner;
+import io.tailrace.kafka.topic.TopicCatalog;
+import io.tailrace.kafka.topic.TopicProvisioner;
 import io.tailrace.executor.consumer.ExecutorConsumer;
 import io.tailrace.executor.handler.Result;
 import io.tailrace.testkit.RealParts;

@@ -1,6 +1,6 @@
 package io.tailrace.operations;
 
-import io.tailrace.broker.read.NewestPosition;
+import io.tailrace.kafka.read.NewestPosition;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.postgres.CopyCheck;
 import java.sql.Connection;

@@ -1,11 +1,11 @@
 package io.tailrace.operations;
 
-import io.tailrace.broker.client.AdminCalls;
-import io.tailrace.broker.client.ClientSettings;
-import io.tailrace.broker.client.KafkaClients;
-import io.tailrace.broker.client.KafkaErrors;
-import io.tailrace.broker.topic.RecordedSubscriptions;
-import io.tailrace.broker.topic.TopicDefaults;
+import io.tailrace.kafka.client.AdminCalls;
+import io.tailrace.kafka.client.ClientSettings;
+import io.tailrace.kafka.client.KafkaClients;
+import io.tailrace.kafka.client.KafkaErrors;
+import io.tailrace.kafka.topic.RecordedSubscriptions;
+import io.tailrace.kafka.topic.TopicDefaults;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;

@@ -1,8 +1,8 @@
 package io.tailrace.operations;
 
-import io.tailrace.broker.client.KafkaHeaders;
-import io.tailrace.broker.deadletter.DeadLetterIds;
-import io.tailrace.broker.read.CompactedTopicReader;
+import io.tailrace.kafka.client.KafkaHeaders;
+import io.tailrace.kafka.deadletter.DeadLetterIds;
+import io.tailrace.kafka.read.CompactedTopicReader;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.name.OperationsKey;

@@ -1,6 +1,6 @@
 package io.tailrace.operations;
 
-import io.tailrace.broker.client.FailureKinds;
+import io.tailrace.kafka.client.FailureKinds;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.postgres.ConnectFailure;
 import io.tailrace.postgres.SessionPurpose;

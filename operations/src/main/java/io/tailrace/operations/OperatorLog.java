@@ -1,10 +1,10 @@
 package io.tailrace.operations;
 
-import io.tailrace.broker.client.AdminCalls;
-import io.tailrace.broker.client.KafkaClients;
-import io.tailrace.broker.client.KafkaErrors;
-import io.tailrace.broker.read.TopicFollower;
-import io.tailrace.broker.topic.OperationsTopic;
+import io.tailrace.kafka.client.AdminCalls;
+import io.tailrace.kafka.client.KafkaClients;
+import io.tailrace.kafka.client.KafkaErrors;
+import io.tailrace.kafka.read.TopicFollower;
+import io.tailrace.kafka.topic.OperationsTopic;
 import io.tailrace.contract.Daemons;
 import io.tailrace.contract.SafeText;
 import io.tailrace.contract.config.TailraceConfig;

@@ -1,7 +1,7 @@
 package io.tailrace.operations;
 
-import io.tailrace.broker.store.ByteReader;
-import io.tailrace.broker.store.UnusableStateException;
+import io.tailrace.kafka.store.ByteReader;
+import io.tailrace.kafka.store.UnusableStateException;
 import io.tailrace.contract.record.Bytes;
 import java.time.DateTimeException;
 import java.util.function.Function;

@@ -1,9 +1,9 @@
 package io.tailrace.operations;
 
-import io.tailrace.broker.client.AdminCalls;
-import io.tailrace.broker.client.KafkaClients;
-import io.tailrace.broker.client.WriteBudget;
-import io.tailrace.broker.topic.KeyPartitions;
+import io.tailrace.kafka.client.AdminCalls;
+import io.tailrace.kafka.client.KafkaClients;
+import io.tailrace.kafka.client.WriteBudget;
+import io.tailrace.kafka.topic.KeyPartitions;
 import io.tailrace.contract.SafeText;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.OperationsKey;

@@ -1,10 +1,10 @@
 package io.tailrace.router;
 
-import io.tailrace.broker.client.KafkaErrors;
-import io.tailrace.broker.topic.RecordedRules;
-import io.tailrace.broker.topic.RecordedRules.Entries;
-import io.tailrace.broker.topic.RecordedRules.RouterFile;
-import io.tailrace.broker.topic.RouterRules;
+import io.tailrace.kafka.client.KafkaErrors;
+import io.tailrace.kafka.topic.RecordedRules;
+import io.tailrace.kafka.topic.RecordedRules.Entries;
+import io.tailrace.kafka.topic.RecordedRules.RouterFile;
+import io.tailrace.kafka.topic.RouterRules;
 import io.tailrace.contract.BackgroundLoop;
 import io.tailrace.contract.Daemons;
 import io.tailrace.contract.Health;

@@ -8,7 +8,7 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import io.tailrace.broker.client.AdminCalls;
+import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.config.RouterConfig;
 import io.tailrace.contract.config.RoutesConfig;

@@ -5,8 +5,8 @@ import static io.tailrace.router.RouterWithTopics.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.tailrace.broker.client.AdminCalls;
-import io.tailrace.broker.offsets.TopicLosses;
+import io.tailrace.kafka.client.AdminCalls;
+import io.tailrace.kafka.offsets.TopicLosses;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import java.nio.file.Path;

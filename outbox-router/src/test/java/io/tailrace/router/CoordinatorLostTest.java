@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.tailrace.contract.Health;
-import io.tailrace.embedded.EmbeddedBroker;
+import io.tailrace.localservers.EmbeddedBroker;
 import io.tailrace.testkit.TopicReader;
 import io.tailrace.testkit.guarantees.CommitHistory;
 import java.nio.file.Path;

@@ -3,8 +3,8 @@ package io.tailrace.router;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.tailrace.broker.client.AdminCalls;
-import io.tailrace.broker.offsets.OffsetJournal;
+import io.tailrace.kafka.client.AdminCalls;
+import io.tailrace.kafka.offsets.OffsetJournal;
 import io.tailrace.router.topology.CommitPacer;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import io.tailrace.broker.client.AdminCalls;
-import io.tailrace.broker.client.KafkaHeaders;
+import io.tailrace.kafka.client.AdminCalls;
+import io.tailrace.kafka.client.KafkaHeaders;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.RouterConfig;

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import io.tailrace.broker.topic.TopicCatalog;
-import io.tailrace.broker.topic.TopicProvisioner;
+import io.tailrace.kafka.topic.TopicCatalog;
+import io.tailrace.kafka.topic.TopicProvisioner;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.config.RoutesConfig;
 import io.tailrace.contract.config.TailraceConfig;

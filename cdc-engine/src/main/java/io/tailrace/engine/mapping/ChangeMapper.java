@@ -1,6 +1,6 @@
 package io.tailrace.engine.mapping;
 
-import io.tailrace.broker.topic.KeyPartitions;
+import io.tailrace.kafka.topic.KeyPartitions;
 import io.tailrace.contract.config.RedactConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;

@@ -1,9 +1,9 @@
 package io.tailrace.engine.publish;
 
-import io.tailrace.broker.client.CommitPace;
-import io.tailrace.broker.client.ProcessorLoad;
-import io.tailrace.broker.client.Throttling.Traffic;
-import io.tailrace.broker.client.WriteBudget;
+import io.tailrace.kafka.client.CommitPace;
+import io.tailrace.kafka.client.ProcessorLoad;
+import io.tailrace.kafka.client.Throttling.Traffic;
+import io.tailrace.kafka.client.WriteBudget;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;

@@ -1,6 +1,6 @@
 package io.tailrace.engine.publish;
 
-import io.tailrace.broker.client.Throttling;
+import io.tailrace.kafka.client.Throttling;
 import io.tailrace.engine.source.SlotStats;
 import java.time.Clock;
 import java.time.Duration;

@@ -1,8 +1,8 @@
 package io.tailrace.engine.publish;
 
-import io.tailrace.broker.client.AdminCalls;
-import io.tailrace.broker.client.KafkaClients;
-import io.tailrace.broker.read.HangingTransaction;
+import io.tailrace.kafka.client.AdminCalls;
+import io.tailrace.kafka.client.KafkaClients;
+import io.tailrace.kafka.read.HangingTransaction;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.name.Topics;
 import java.time.Duration;

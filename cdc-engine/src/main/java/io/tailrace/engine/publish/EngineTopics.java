@@ -1,13 +1,13 @@
 package io.tailrace.engine.publish;
 
-import io.tailrace.broker.client.ClientSettings;
-import io.tailrace.broker.client.KafkaClients;
-import io.tailrace.broker.client.MarkerBugCheck;
-import io.tailrace.broker.client.ReplicationCheck;
-import io.tailrace.broker.topic.PartitionCountCheck;
-import io.tailrace.broker.topic.RawCompression;
-import io.tailrace.broker.topic.TopicCatalog;
-import io.tailrace.broker.topic.TopicProvisioner;
+import io.tailrace.kafka.client.ClientSettings;
+import io.tailrace.kafka.client.KafkaClients;
+import io.tailrace.kafka.client.MarkerBugCheck;
+import io.tailrace.kafka.client.ReplicationCheck;
+import io.tailrace.kafka.topic.PartitionCountCheck;
+import io.tailrace.kafka.topic.RawCompression;
+import io.tailrace.kafka.topic.TopicCatalog;
+import io.tailrace.kafka.topic.TopicProvisioner;
 import io.tailrace.contract.BackgroundLoop;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;

@@ -1,9 +1,9 @@
 package io.tailrace.engine.publish;
 
-import io.tailrace.broker.client.AdminCalls;
-import io.tailrace.broker.client.KafkaClients;
-import io.tailrace.broker.client.KafkaErrors;
-import io.tailrace.broker.read.CompactedTopicReader;
+import io.tailrace.kafka.client.AdminCalls;
+import io.tailrace.kafka.client.KafkaClients;
+import io.tailrace.kafka.client.KafkaErrors;
+import io.tailrace.kafka.read.CompactedTopicReader;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.header.Headers;

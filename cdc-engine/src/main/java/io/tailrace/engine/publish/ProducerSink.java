@@ -1,10 +1,10 @@
 package io.tailrace.engine.publish;
 
-import io.tailrace.broker.client.AdminCalls;
-import io.tailrace.broker.client.ClientSettings;
-import io.tailrace.broker.client.KafkaClients;
-import io.tailrace.broker.client.KafkaTimeouts;
-import io.tailrace.broker.client.Throttling.Traffic;
+import io.tailrace.kafka.client.AdminCalls;
+import io.tailrace.kafka.client.ClientSettings;
+import io.tailrace.kafka.client.KafkaClients;
+import io.tailrace.kafka.client.KafkaTimeouts;
+import io.tailrace.kafka.client.Throttling.Traffic;
 import io.tailrace.contract.config.KafkaConfig;
 import java.time.Duration;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.tailrace.engine.publish;
 
-import io.tailrace.broker.client.KafkaHeaders;
-import io.tailrace.broker.client.WriteBudget;
+import io.tailrace.kafka.client.KafkaHeaders;
+import io.tailrace.kafka.client.WriteBudget;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.engine.mapping.CapturedRecord;

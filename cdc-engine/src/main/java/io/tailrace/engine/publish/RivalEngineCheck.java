@@ -1,6 +1,6 @@
 package io.tailrace.engine.publish;
 
-import io.tailrace.broker.read.NewestPosition;
+import io.tailrace.kafka.read.NewestPosition;
 import io.tailrace.contract.Deadline;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.StopSignal;

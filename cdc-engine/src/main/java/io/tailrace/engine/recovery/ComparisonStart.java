@@ -1,6 +1,6 @@
 package io.tailrace.engine.recovery;
 
-import io.tailrace.broker.topic.Horizon;
+import io.tailrace.kafka.topic.Horizon;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.engine.position.WalPosition;

@@ -1,8 +1,8 @@
 package io.tailrace.engine.recovery;
 
-import io.tailrace.broker.client.KafkaHeaders;
-import io.tailrace.broker.read.CompactedTopicReader;
-import io.tailrace.broker.read.TopicScanner;
+import io.tailrace.kafka.client.KafkaHeaders;
+import io.tailrace.kafka.read.CompactedTopicReader;
+import io.tailrace.kafka.read.TopicScanner;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;

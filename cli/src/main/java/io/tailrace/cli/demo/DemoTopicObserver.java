@@ -2,8 +2,8 @@ package io.tailrace.cli.demo;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.tailrace.broker.read.ScanLimit;
-import io.tailrace.broker.read.TopicScanner;
+import io.tailrace.kafka.read.ScanLimit;
+import io.tailrace.kafka.read.TopicScanner;
 import io.tailrace.contract.config.KafkaConfig;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

@@ -4,7 +4,7 @@ import io.tailrace.cli.output.CliLogging;
 import io.tailrace.cli.output.ExitCodes;
 import io.tailrace.cli.runtime.GracefulShutdown;
 import io.tailrace.cli.verbs.Verb;
-import io.tailrace.embedded.ServerPackage;
+import io.tailrace.localservers.ServerPackage;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;

@@ -1,7 +1,7 @@
 package io.tailrace.cli.demo;
 
 import io.tailrace.contract.config.SourceConfig;
-import io.tailrace.embedded.harness.SqlRunner;
+import io.tailrace.localservers.harness.SqlRunner;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.HashSet;

@@ -1,7 +1,7 @@
 package io.tailrace.cli.dev;
 
-import io.tailrace.broker.topic.PipelineTopics;
-import io.tailrace.broker.topic.TopicDefaults;
+import io.tailrace.kafka.topic.PipelineTopics;
+import io.tailrace.kafka.topic.TopicDefaults;
 import io.tailrace.cli.options.ConfigOption;
 import io.tailrace.cli.output.ExitCodes;
 import io.tailrace.cli.runtime.GracefulShutdown;
@@ -13,9 +13,9 @@ import io.tailrace.contract.Deadline;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.StopSignal;
 import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.embedded.Directories;
-import io.tailrace.embedded.EmbeddedBroker;
-import io.tailrace.embedded.EmbeddedStartException;
+import io.tailrace.localservers.Directories;
+import io.tailrace.localservers.EmbeddedBroker;
+import io.tailrace.localservers.EmbeddedStartException;
 import io.tailrace.runtime.config.InvalidConfigException;
 import io.tailrace.runtime.parts.PartType;
 import java.io.BufferedReader;

@@ -1,6 +1,6 @@
 package io.tailrace.cli.dev;
 
-import io.tailrace.embedded.Directories;
+import io.tailrace.localservers.Directories;
 import io.tailrace.runtime.config.DevPassword;
 import java.io.IOException;
 import java.nio.file.Files;

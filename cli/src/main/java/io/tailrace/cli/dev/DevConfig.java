@@ -2,9 +2,9 @@ package io.tailrace.cli.dev;
 
 import io.tailrace.cli.output.ProgramName;
 import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.embedded.EmbeddedPostgres;
-import io.tailrace.embedded.LocalPorts;
-import io.tailrace.embedded.harness.SqlRunner;
+import io.tailrace.localservers.EmbeddedPostgres;
+import io.tailrace.localservers.LocalPorts;
+import io.tailrace.localservers.harness.SqlRunner;
 import io.tailrace.postgres.SessionPurpose;
 import io.tailrace.postgres.Sessions;
 import io.tailrace.runtime.config.ConfigFile;

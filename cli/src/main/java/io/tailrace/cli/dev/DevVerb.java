@@ -1,6 +1,6 @@
 package io.tailrace.cli.dev;
 
-import io.tailrace.broker.topic.PipelineTopics;
+import io.tailrace.kafka.topic.PipelineTopics;
 import io.tailrace.cli.options.ConfigOption;
 import io.tailrace.cli.output.ExitCodes;
 import io.tailrace.cli.output.ProgramName;
@@ -16,9 +16,9 @@ import io.tailrace.cli.verbs.Verb;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.HttpConfig;
 import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.embedded.EmbeddedBroker;
-import io.tailrace.embedded.EmbeddedStartException;
-import io.tailrace.embedded.ServerPackage;
+import io.tailrace.localservers.EmbeddedBroker;
+import io.tailrace.localservers.EmbeddedStartException;
+import io.tailrace.localservers.ServerPackage;
 import io.tailrace.runtime.config.TextFile;
 import io.tailrace.runtime.parts.MonitoringServer;
 import io.tailrace.runtime.parts.PartType;

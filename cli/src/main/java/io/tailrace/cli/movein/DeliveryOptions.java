@@ -1,6 +1,6 @@
 package io.tailrace.cli.movein;
 
-import io.tailrace.broker.topic.TopicDefaults;
+import io.tailrace.kafka.topic.TopicDefaults;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.config.TopicsConfig;

@@ -1,7 +1,7 @@
 package io.tailrace.cli.options;
 
-import io.tailrace.broker.client.ClientSettings;
-import io.tailrace.broker.client.ReloadingCredentials;
+import io.tailrace.kafka.client.ClientSettings;
+import io.tailrace.kafka.client.ReloadingCredentials;
 import io.tailrace.cli.output.ProgramName;
 import io.tailrace.cli.output.VerbFailedException;
 import io.tailrace.contract.config.SourceConfig;

@@ -1,12 +1,12 @@
 package io.tailrace.cli.options;
 
-import io.tailrace.broker.client.ClientSettings;
-import io.tailrace.broker.client.KafkaClients;
-import io.tailrace.broker.client.KafkaErrors;
-import io.tailrace.broker.client.KafkaPropertiesValidator;
-import io.tailrace.broker.client.ListenerProbe;
-import io.tailrace.broker.client.PropertyProblem;
-import io.tailrace.broker.client.RefusedLogins;
+import io.tailrace.kafka.client.ClientSettings;
+import io.tailrace.kafka.client.KafkaClients;
+import io.tailrace.kafka.client.KafkaErrors;
+import io.tailrace.kafka.client.KafkaPropertiesValidator;
+import io.tailrace.kafka.client.ListenerProbe;
+import io.tailrace.kafka.client.PropertyProblem;
+import io.tailrace.kafka.client.RefusedLogins;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.postgres.ConnectFailure;

@@ -1,7 +1,7 @@
 package io.tailrace.cli.runtime;
 
-import io.tailrace.broker.client.KafkaPropertiesValidator;
-import io.tailrace.broker.client.PropertyProblem;
+import io.tailrace.kafka.client.KafkaPropertiesValidator;
+import io.tailrace.kafka.client.PropertyProblem;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.Problem;
 import io.tailrace.contract.config.TailraceConfig;

@@ -6,7 +6,7 @@ import io.opentelemetry.sdk.autoconfigure.AutoConfiguredOpenTelemetrySdk;
 import io.opentelemetry.sdk.autoconfigure.spi.ConfigProperties;
 import io.opentelemetry.sdk.autoconfigure.spi.ConfigurationException;
 import io.opentelemetry.sdk.resources.Resource;
-import io.tailrace.broker.client.OpenTelemetryAgent;
+import io.tailrace.kafka.client.OpenTelemetryAgent;
 import io.tailrace.client.trace.Tracing;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.webhook.WebhookHandler;

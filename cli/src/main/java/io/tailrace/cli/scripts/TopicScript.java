@@ -1,10 +1,10 @@
 package io.tailrace.cli.scripts;
 
-import io.tailrace.broker.history.HistoryTopic;
-import io.tailrace.broker.offsets.OffsetJournal;
-import io.tailrace.broker.topic.RawCompression;
-import io.tailrace.broker.topic.TopicCatalog;
-import io.tailrace.broker.topic.TopicSpec;
+import io.tailrace.kafka.history.HistoryTopic;
+import io.tailrace.kafka.offsets.OffsetJournal;
+import io.tailrace.kafka.topic.RawCompression;
+import io.tailrace.kafka.topic.TopicCatalog;
+import io.tailrace.kafka.topic.TopicSpec;
 import io.tailrace.contract.Plural;
 import io.tailrace.contract.config.InboundConfig;
 import io.tailrace.contract.config.TailraceConfig;

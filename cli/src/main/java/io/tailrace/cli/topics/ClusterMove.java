@@ -1,9 +1,9 @@
 package io.tailrace.cli.topics;
 
-import io.tailrace.broker.client.Shared;
-import io.tailrace.broker.client.SharedKafka;
-import io.tailrace.broker.topic.Horizon;
-import io.tailrace.broker.topic.PartitionHistory.State;
+import io.tailrace.kafka.client.Shared;
+import io.tailrace.kafka.client.SharedKafka;
+import io.tailrace.kafka.topic.Horizon;
+import io.tailrace.kafka.topic.PartitionHistory.State;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.config.TailraceConfig;

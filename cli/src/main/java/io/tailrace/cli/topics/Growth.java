@@ -1,12 +1,12 @@
 package io.tailrace.cli.topics;
 
-import io.tailrace.broker.client.AdminCalls;
-import io.tailrace.broker.offsets.TopicLosses;
-import io.tailrace.broker.topic.OperationsTopic;
-import io.tailrace.broker.topic.PartitionHistory;
-import io.tailrace.broker.topic.PartitionHistory.EarlierCount;
-import io.tailrace.broker.topic.PartitionHistory.StoredCount;
-import io.tailrace.broker.topic.TopicGeneration;
+import io.tailrace.kafka.client.AdminCalls;
+import io.tailrace.kafka.offsets.TopicLosses;
+import io.tailrace.kafka.topic.OperationsTopic;
+import io.tailrace.kafka.topic.PartitionHistory;
+import io.tailrace.kafka.topic.PartitionHistory.EarlierCount;
+import io.tailrace.kafka.topic.PartitionHistory.StoredCount;
+import io.tailrace.kafka.topic.TopicGeneration;
 import io.tailrace.contract.Plural;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;

@@ -1,8 +1,8 @@
 package io.tailrace.cli.topics;
 
-import io.tailrace.broker.topic.PartitionCountCheck;
-import io.tailrace.broker.topic.TopicCatalog;
-import io.tailrace.broker.topic.TopicSpec;
+import io.tailrace.kafka.topic.PartitionCountCheck;
+import io.tailrace.kafka.topic.TopicCatalog;
+import io.tailrace.kafka.topic.TopicSpec;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.operations.topics.Inventory;

@@ -1,8 +1,8 @@
 package io.tailrace.cli.topics;
 
-import io.tailrace.broker.client.AdminCalls;
-import io.tailrace.broker.read.TopicScanner;
-import io.tailrace.broker.store.UnusableStateException;
+import io.tailrace.kafka.client.AdminCalls;
+import io.tailrace.kafka.read.TopicScanner;
+import io.tailrace.kafka.store.UnusableStateException;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.operations.topics.RecordMover;

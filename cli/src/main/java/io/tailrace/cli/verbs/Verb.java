@@ -1,6 +1,6 @@
 package io.tailrace.cli.verbs;
 
-import io.tailrace.broker.topic.Horizon;
+import io.tailrace.kafka.topic.Horizon;
 import io.tailrace.cli.options.ServerProbe;
 import io.tailrace.cli.options.SingleSourceOption;
 import io.tailrace.cli.output.ExitCodes;

@@ -3,9 +3,9 @@ package io.tailrace.cli.dev;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.tailrace.embedded.EmbeddedBroker;
-import io.tailrace.embedded.LocalPorts;
-import io.tailrace.embedded.harness.SqlRunner;
+import io.tailrace.localservers.EmbeddedBroker;
+import io.tailrace.localservers.LocalPorts;
+import io.tailrace.localservers.harness.SqlRunner;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import java.io.IOException;

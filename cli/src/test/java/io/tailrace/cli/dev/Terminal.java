@@ -2,7 +2,7 @@ package io.tailrace.cli.dev;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.embedded.harness.JavaProcess;
+import io.tailrace.localservers.harness.JavaProcess;
 import io.tailrace.testkit.ChildJvm;
 import io.tailrace.testkit.Repository;
 import java.io.File;

@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.tailrace.cli.dev.Terminal.Job;
 import io.tailrace.cli.options.ConfigOption;
-import io.tailrace.embedded.LocalPorts;
+import io.tailrace.localservers.LocalPorts;
 import io.tailrace.testkit.ConsoleBrowser;
 import io.tailrace.testkit.Repository;
 import io.tailrace.testkit.ShownOutput;

@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.tailrace.cli.CliRunner;
 import io.tailrace.cli.CliRunner.CliResult;
-import io.tailrace.embedded.EmbeddedBroker;
+import io.tailrace.localservers.EmbeddedBroker;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.tailrace.embedded.harness.JavaProcess;
+import io.tailrace.localservers.harness.JavaProcess;
 import io.tailrace.testkit.HangUpSignal;
 import java.io.IOException;
 import java.io.PrintStream;

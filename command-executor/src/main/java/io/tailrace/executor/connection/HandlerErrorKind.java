@@ -1,6 +1,6 @@
 package io.tailrace.executor.connection;
 
-import io.tailrace.broker.client.FailureKinds;
+import io.tailrace.kafka.client.FailureKinds;
 import io.tailrace.contract.failure.FailureKind;
 import io.tailrace.contract.failure.SqlStates;
 import java.sql.SQLException;

@@ -1,6 +1,6 @@
 package io.tailrace.executor.consumer;
 
-import io.tailrace.broker.topic.OperationsTopic;
+import io.tailrace.kafka.topic.OperationsTopic;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.OperationsKey;
 import io.tailrace.executor.handler.ExternalContext;

@@ -1,6 +1,6 @@
 package io.tailrace.executor.consumer;
 
-import io.tailrace.broker.offsets.OffsetMetadata;
+import io.tailrace.kafka.offsets.OffsetMetadata;
 import io.tailrace.contract.Deadline;
 import io.tailrace.executor.metrics.ExecutorMetrics;
 import io.tailrace.executor.queue.KeyedWorkerPool;

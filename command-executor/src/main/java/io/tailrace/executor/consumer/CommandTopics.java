@@ -1,9 +1,9 @@
 package io.tailrace.executor.consumer;
 
-import io.tailrace.broker.client.AdminCalls;
-import io.tailrace.broker.offsets.TopicLosses;
-import io.tailrace.broker.topic.TopicSnapshot;
-import io.tailrace.broker.topic.TopicView;
+import io.tailrace.kafka.client.AdminCalls;
+import io.tailrace.kafka.offsets.TopicLosses;
+import io.tailrace.kafka.topic.TopicSnapshot;
+import io.tailrace.kafka.topic.TopicView;
 import io.tailrace.contract.config.TailraceConfig;
 import java.time.Duration;
 import java.util.HashMap;

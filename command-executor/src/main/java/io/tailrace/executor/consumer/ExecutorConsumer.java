@@ -1,13 +1,13 @@
 package io.tailrace.executor.consumer;
 
-import io.tailrace.broker.client.AdminCalls;
-import io.tailrace.broker.client.ClientSettings;
-import io.tailrace.broker.client.KafkaErrors;
-import io.tailrace.broker.client.KafkaTimeouts;
-import io.tailrace.broker.client.RestingConsumer;
-import io.tailrace.broker.read.ConsumerPositions;
-import io.tailrace.broker.topic.KeyPartitions;
-import io.tailrace.broker.topic.PartitionCountCheck;
+import io.tailrace.kafka.client.AdminCalls;
+import io.tailrace.kafka.client.ClientSettings;
+import io.tailrace.kafka.client.KafkaErrors;
+import io.tailrace.kafka.client.KafkaTimeouts;
+import io.tailrace.kafka.client.RestingConsumer;
+import io.tailrace.kafka.read.ConsumerPositions;
+import io.tailrace.kafka.topic.KeyPartitions;
+import io.tailrace.kafka.topic.PartitionCountCheck;
 import io.tailrace.contract.BackgroundLoop;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.Health.State;

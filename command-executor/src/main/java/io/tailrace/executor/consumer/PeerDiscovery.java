@@ -1,8 +1,8 @@
 package io.tailrace.executor.consumer;
 
-import io.tailrace.broker.client.AdminCalls;
-import io.tailrace.broker.client.BackgroundTasks;
-import io.tailrace.broker.client.KafkaClients;
+import io.tailrace.kafka.client.AdminCalls;
+import io.tailrace.kafka.client.BackgroundTasks;
+import io.tailrace.kafka.client.KafkaClients;
 import io.tailrace.contract.BackgroundLoop;
 import io.tailrace.contract.Deadline;
 import io.tailrace.contract.config.TailraceConfig;

@@ -1,6 +1,6 @@
 package io.tailrace.executor.consumer;
 
-import io.tailrace.broker.client.ProcessorLoad;
+import io.tailrace.kafka.client.ProcessorLoad;
 import io.tailrace.executor.metrics.ExecutorMetrics;
 import io.tailrace.executor.queue.DueRecord;
 import io.tailrace.executor.queue.FloodWatch;

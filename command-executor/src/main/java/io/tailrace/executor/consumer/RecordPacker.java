@@ -1,8 +1,8 @@
 package io.tailrace.executor.consumer;
 
-import io.tailrace.broker.client.KafkaHeaders;
-import io.tailrace.broker.store.ByteReader;
-import io.tailrace.broker.store.ByteWriter;
+import io.tailrace.kafka.client.KafkaHeaders;
+import io.tailrace.kafka.store.ByteReader;
+import io.tailrace.kafka.store.ByteWriter;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.PayloadForm;

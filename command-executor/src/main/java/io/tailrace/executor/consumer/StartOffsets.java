@@ -1,8 +1,8 @@
 package io.tailrace.executor.consumer;
 
-import io.tailrace.broker.client.AdminCalls;
-import io.tailrace.broker.client.KafkaClients;
-import io.tailrace.broker.offsets.GroupOffsetInitializer;
+import io.tailrace.kafka.client.AdminCalls;
+import io.tailrace.kafka.client.KafkaClients;
+import io.tailrace.kafka.offsets.GroupOffsetInitializer;
 import io.tailrace.contract.config.TailraceConfig;
 import java.time.Duration;
 import java.util.HashMap;

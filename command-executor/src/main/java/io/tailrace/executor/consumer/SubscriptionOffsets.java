@@ -1,9 +1,9 @@
 package io.tailrace.executor.consumer;
 
-import io.tailrace.broker.client.AdminCalls;
-import io.tailrace.broker.offsets.GroupOffsetInitializer;
-import io.tailrace.broker.offsets.OffsetMetadata;
-import io.tailrace.broker.topic.OperationsTopic;
+import io.tailrace.kafka.client.AdminCalls;
+import io.tailrace.kafka.offsets.GroupOffsetInitializer;
+import io.tailrace.kafka.offsets.OffsetMetadata;
+import io.tailrace.kafka.topic.OperationsTopic;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.OperationsKey;

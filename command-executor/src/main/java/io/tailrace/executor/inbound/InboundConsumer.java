@@ -1,7 +1,7 @@
 package io.tailrace.executor.inbound;
 
-import io.tailrace.broker.client.ClientSettings;
-import io.tailrace.broker.client.KafkaClients;
+import io.tailrace.kafka.client.ClientSettings;
+import io.tailrace.kafka.client.KafkaClients;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.executor.inbound.InboundTable.Position;
 import java.lang.reflect.Method;

@@ -1,6 +1,6 @@
 package io.tailrace.executor.inbound;
 
-import io.tailrace.broker.client.KafkaHeaders;
+import io.tailrace.kafka.client.KafkaHeaders;
 import io.tailrace.contract.config.InboundConfig;
 import io.tailrace.contract.config.RecordTemplate;
 import io.tailrace.contract.config.RoutesConfig;

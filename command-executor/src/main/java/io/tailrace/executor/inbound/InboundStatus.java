@@ -4,7 +4,7 @@ import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
-import io.tailrace.broker.history.RowWatch;
+import io.tailrace.kafka.history.RowWatch;
 import io.tailrace.contract.SafeText;
 import io.tailrace.executor.inbound.TopicState.Kind;
 import java.time.Duration;

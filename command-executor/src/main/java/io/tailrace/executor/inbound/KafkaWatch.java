@@ -1,11 +1,11 @@
 package io.tailrace.executor.inbound;
 
-import io.tailrace.broker.client.AdminCalls;
-import io.tailrace.broker.client.ClientSettings;
-import io.tailrace.broker.client.KafkaClients;
-import io.tailrace.broker.client.KafkaErrors;
-import io.tailrace.broker.offsets.GroupOffsetInitializer;
-import io.tailrace.broker.offsets.RouterGroup;
+import io.tailrace.kafka.client.AdminCalls;
+import io.tailrace.kafka.client.ClientSettings;
+import io.tailrace.kafka.client.KafkaClients;
+import io.tailrace.kafka.client.KafkaErrors;
+import io.tailrace.kafka.offsets.GroupOffsetInitializer;
+import io.tailrace.kafka.offsets.RouterGroup;
 import io.tailrace.contract.BackgroundLoop;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;

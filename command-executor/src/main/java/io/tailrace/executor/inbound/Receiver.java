@@ -1,8 +1,8 @@
 package io.tailrace.executor.inbound;
 
 import io.micrometer.core.instrument.MeterRegistry;
-import io.tailrace.broker.client.KafkaErrors;
-import io.tailrace.broker.topic.TopicSchemaStore;
+import io.tailrace.kafka.client.KafkaErrors;
+import io.tailrace.kafka.topic.TopicSchemaStore;
 import io.tailrace.contract.BackgroundLoop;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.StartRefused;

@@ -1,7 +1,7 @@
 package io.tailrace.executor.inbound;
 
-import io.tailrace.broker.client.FailureKinds;
-import io.tailrace.broker.client.KafkaErrors;
+import io.tailrace.kafka.client.FailureKinds;
+import io.tailrace.kafka.client.KafkaErrors;
 import io.tailrace.contract.Deadline;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.format.RegistryUnavailableException;

@@ -1,6 +1,6 @@
 package io.tailrace.executor.inbound;
 
-import io.tailrace.broker.client.KafkaErrors;
+import io.tailrace.kafka.client.KafkaErrors;
 import io.tailrace.contract.Deadline;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.executor.consumer.PartitionBarriers;

@@ -5,7 +5,7 @@ import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Timer;
 import io.micrometer.core.instrument.search.Search;
-import io.tailrace.broker.history.Activity;
+import io.tailrace.kafka.history.Activity;
 import io.tailrace.contract.MetricNames;
 import io.tailrace.contract.record.PauseKind;
 import io.tailrace.contract.record.RecordKind;

@@ -1,6 +1,6 @@
 package io.tailrace.executor.pause;
 
-import io.tailrace.broker.client.FailureKinds;
+import io.tailrace.kafka.client.FailureKinds;
 import io.tailrace.contract.failure.FailureKind;
 
 /**

@@ -1,6 +1,6 @@
 package io.tailrace.executor.queue;
 
-import io.tailrace.broker.offsets.FlowProgress;
+import io.tailrace.kafka.offsets.FlowProgress;
 import java.util.BitSet;
 import java.util.HashMap;
 import java.util.List;

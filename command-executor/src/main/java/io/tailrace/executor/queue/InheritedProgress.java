@@ -1,7 +1,7 @@
 package io.tailrace.executor.queue;
 
-import io.tailrace.broker.offsets.FlowProgress;
-import io.tailrace.broker.offsets.OffsetMetadata;
+import io.tailrace.kafka.offsets.FlowProgress;
+import io.tailrace.kafka.offsets.OffsetMetadata;
 import java.util.OptionalLong;
 import java.util.TreeSet;
 import java.util.stream.Stream;

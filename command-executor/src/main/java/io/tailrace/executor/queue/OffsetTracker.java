@@ -1,7 +1,7 @@
 package io.tailrace.executor.queue;
 
-import io.tailrace.broker.offsets.FlowProgress;
-import io.tailrace.broker.offsets.OffsetMetadata;
+import io.tailrace.kafka.offsets.FlowProgress;
+import io.tailrace.kafka.offsets.OffsetMetadata;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

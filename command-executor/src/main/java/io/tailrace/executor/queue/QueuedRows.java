@@ -1,6 +1,6 @@
 package io.tailrace.executor.queue;
 
-import io.tailrace.broker.offsets.OffsetMetadata;
+import io.tailrace.kafka.offsets.OffsetMetadata;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;

@@ -1,14 +1,14 @@
 package io.tailrace.executor.reply;
 
-import io.tailrace.broker.client.ClientSettings;
-import io.tailrace.broker.client.KafkaErrors;
-import io.tailrace.broker.client.KafkaHeaders;
-import io.tailrace.broker.client.LoginRetryingProducer;
-import io.tailrace.broker.client.Shared;
-import io.tailrace.broker.client.SharedKafka;
-import io.tailrace.broker.client.Throttling;
-import io.tailrace.broker.client.Throttling.Traffic;
-import io.tailrace.broker.topic.KeyPartitions;
+import io.tailrace.kafka.client.ClientSettings;
+import io.tailrace.kafka.client.KafkaErrors;
+import io.tailrace.kafka.client.KafkaHeaders;
+import io.tailrace.kafka.client.LoginRetryingProducer;
+import io.tailrace.kafka.client.Shared;
+import io.tailrace.kafka.client.SharedKafka;
+import io.tailrace.kafka.client.Throttling;
+import io.tailrace.kafka.client.Throttling.Traffic;
+import io.tailrace.kafka.topic.KeyPartitions;
 import io.tailrace.contract.Deadline;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;

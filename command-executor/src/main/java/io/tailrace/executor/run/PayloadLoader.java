@@ -1,8 +1,8 @@
 package io.tailrace.executor.run;
 
-import io.tailrace.broker.read.RawEventFetcher;
-import io.tailrace.broker.read.RawEventFetcher.Location;
-import io.tailrace.broker.read.RecordFetcher;
+import io.tailrace.kafka.read.RawEventFetcher;
+import io.tailrace.kafka.read.RawEventFetcher.Location;
+import io.tailrace.kafka.read.RecordFetcher;
 import io.tailrace.contract.config.ContractsConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.event.StoredEvent;

@@ -1,13 +1,13 @@
 package io.tailrace.executor.scrub;
 
-import io.tailrace.broker.client.ClientSettings;
-import io.tailrace.broker.client.KafkaClients;
-import io.tailrace.broker.client.KafkaErrors;
-import io.tailrace.broker.client.KafkaTimeouts;
-import io.tailrace.broker.client.Shared;
-import io.tailrace.broker.client.SharedKafka;
-import io.tailrace.broker.read.ConsumerPositions;
-import io.tailrace.broker.topic.KeyPartitions;
+import io.tailrace.kafka.client.ClientSettings;
+import io.tailrace.kafka.client.KafkaClients;
+import io.tailrace.kafka.client.KafkaErrors;
+import io.tailrace.kafka.client.KafkaTimeouts;
+import io.tailrace.kafka.client.Shared;
+import io.tailrace.kafka.client.SharedKafka;
+import io.tailrace.kafka.read.ConsumerPositions;
+import io.tailrace.kafka.topic.KeyPartitions;
 import io.tailrace.contract.BackgroundLoop;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.redact.Secrets;

@@ -1,9 +1,9 @@
 package io.tailrace.executor.scrub;
 
-import io.tailrace.broker.subscription.CatchUp;
-import io.tailrace.broker.subscription.Enrollment;
-import io.tailrace.broker.subscription.Enrollments;
-import io.tailrace.broker.topic.RecordedSubscriptions;
+import io.tailrace.kafka.subscription.CatchUp;
+import io.tailrace.kafka.subscription.Enrollment;
+import io.tailrace.kafka.subscription.Enrollments;
+import io.tailrace.kafka.topic.RecordedSubscriptions;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.RowName;

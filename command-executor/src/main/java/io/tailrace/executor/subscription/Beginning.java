@@ -1,12 +1,12 @@
 package io.tailrace.executor.subscription;
 
-import io.tailrace.broker.client.AdminCalls;
-import io.tailrace.broker.subscription.CatchUp;
-import io.tailrace.broker.subscription.Enrollment;
-import io.tailrace.broker.subscription.Enrollment.Span;
-import io.tailrace.broker.subscription.Enrollments;
-import io.tailrace.broker.topic.TopicCatalog;
-import io.tailrace.broker.topic.TopicProvisioner;
+import io.tailrace.kafka.client.AdminCalls;
+import io.tailrace.kafka.subscription.CatchUp;
+import io.tailrace.kafka.subscription.Enrollment;
+import io.tailrace.kafka.subscription.Enrollment.Span;
+import io.tailrace.kafka.subscription.Enrollments;
+import io.tailrace.kafka.topic.TopicCatalog;
+import io.tailrace.kafka.topic.TopicProvisioner;
 import io.tailrace.contract.config.RetentionConfig;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;

@@ -1,6 +1,6 @@
 package io.tailrace.executor.subscription;
 
-import io.tailrace.broker.subscription.Enrollment;
+import io.tailrace.kafka.subscription.Enrollment;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.route.RoutePattern;
 import java.sql.SQLException;

@@ -1,8 +1,8 @@
 package io.tailrace.executor.subscription;
 
-import io.tailrace.broker.client.AdminCalls;
-import io.tailrace.broker.subscription.Enrollment;
-import io.tailrace.broker.topic.OperationsTopic;
+import io.tailrace.kafka.client.AdminCalls;
+import io.tailrace.kafka.subscription.Enrollment;
+import io.tailrace.kafka.topic.OperationsTopic;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.OperationsKey;
 import io.tailrace.contract.route.RoutePattern;

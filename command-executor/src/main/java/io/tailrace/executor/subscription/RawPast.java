@@ -1,13 +1,13 @@
 package io.tailrace.executor.subscription;
 
-import io.tailrace.broker.client.AdminCalls;
-import io.tailrace.broker.client.KafkaHeaders;
-import io.tailrace.broker.offsets.GroupProgress;
-import io.tailrace.broker.read.TopicScanner;
-import io.tailrace.broker.subscription.CatchUp;
-import io.tailrace.broker.subscription.SubscriptionInput;
-import io.tailrace.broker.subscription.WithheldEvents;
-import io.tailrace.broker.topic.PartitionHistory;
+import io.tailrace.kafka.client.AdminCalls;
+import io.tailrace.kafka.client.KafkaHeaders;
+import io.tailrace.kafka.offsets.GroupProgress;
+import io.tailrace.kafka.read.TopicScanner;
+import io.tailrace.kafka.subscription.CatchUp;
+import io.tailrace.kafka.subscription.SubscriptionInput;
+import io.tailrace.kafka.subscription.WithheldEvents;
+import io.tailrace.kafka.topic.PartitionHistory;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;

@@ -1,8 +1,8 @@
 package io.tailrace.executor.subscription;
 
-import io.tailrace.broker.subscription.CatchUp;
-import io.tailrace.broker.subscription.Enrollment;
-import io.tailrace.broker.subscription.SubscriptionInput;
+import io.tailrace.kafka.subscription.CatchUp;
+import io.tailrace.kafka.subscription.Enrollment;
+import io.tailrace.kafka.subscription.SubscriptionInput;
 import io.tailrace.contract.config.TailraceConfig;
 import java.util.List;
 import java.util.Map;

@@ -1,12 +1,12 @@
 package io.tailrace.executor.subscription;
 
-import io.tailrace.broker.offsets.GroupOffsetInitializer;
-import io.tailrace.broker.offsets.GroupProgress;
-import io.tailrace.broker.offsets.OffsetCheckpoint;
-import io.tailrace.broker.offsets.RouterGroup;
-import io.tailrace.broker.subscription.Enrollment;
-import io.tailrace.broker.subscription.Enrollments;
-import io.tailrace.broker.topic.RecordedRules;
+import io.tailrace.kafka.offsets.GroupOffsetInitializer;
+import io.tailrace.kafka.offsets.GroupProgress;
+import io.tailrace.kafka.offsets.OffsetCheckpoint;
+import io.tailrace.kafka.offsets.RouterGroup;
+import io.tailrace.kafka.subscription.Enrollment;
+import io.tailrace.kafka.subscription.Enrollments;
+import io.tailrace.kafka.topic.RecordedRules;
 import io.tailrace.contract.Deadline;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.StopSignal;

@@ -1,11 +1,11 @@
 package io.tailrace.executor.subscription;
 
-import io.tailrace.broker.client.AdminCalls;
-import io.tailrace.broker.subscription.CatchUp;
-import io.tailrace.broker.subscription.Enrollment.Span;
-import io.tailrace.broker.topic.OperationsTopic;
-import io.tailrace.broker.topic.RecordedDestinations;
-import io.tailrace.broker.topic.RecordedRules;
+import io.tailrace.kafka.client.AdminCalls;
+import io.tailrace.kafka.subscription.CatchUp;
+import io.tailrace.kafka.subscription.Enrollment.Span;
+import io.tailrace.kafka.topic.OperationsTopic;
+import io.tailrace.kafka.topic.RecordedDestinations;
+import io.tailrace.kafka.topic.RecordedRules;
 import io.tailrace.contract.config.RoutesConfig;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;

@@ -2,7 +2,7 @@ package io.tailrace.executor.consumer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.broker.client.KafkaHeaders;
+import io.tailrace.kafka.client.KafkaHeaders;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.name.Namespace;

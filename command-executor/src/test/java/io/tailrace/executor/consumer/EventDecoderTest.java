@@ -2,10 +2,10 @@ package io.tailrace.executor.consumer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.broker.client.KafkaHeaders;
-import io.tailrace.broker.topic.KeyPartitions;
-import io.tailrace.broker.topic.PartitionHistory;
-import io.tailrace.broker.topic.PartitionHistory.EarlierCount;
+import io.tailrace.kafka.client.KafkaHeaders;
+import io.tailrace.kafka.topic.KeyPartitions;
+import io.tailrace.kafka.topic.PartitionHistory;
+import io.tailrace.kafka.topic.PartitionHistory.EarlierCount;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.header.EncodedHeaders;
 import io.tailrace.contract.header.HeaderName;

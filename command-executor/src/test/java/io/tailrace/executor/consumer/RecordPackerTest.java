@@ -2,8 +2,8 @@ package io.tailrace.executor.consumer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.broker.client.KafkaHeaders;
-import io.tailrace.broker.topic.PartitionHistory;
+import io.tailrace.kafka.client.KafkaHeaders;
+import io.tailrace.kafka.topic.PartitionHistory;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;

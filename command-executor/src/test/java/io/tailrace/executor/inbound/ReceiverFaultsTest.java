@@ -2,7 +2,7 @@ package io.tailrace.executor.inbound;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.embedded.EmbeddedBroker;
+import io.tailrace.localservers.EmbeddedBroker;
 import io.tailrace.testkit.BrokerFiles;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;

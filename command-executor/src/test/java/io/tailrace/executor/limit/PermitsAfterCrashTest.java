@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.tailrace.contract.name.Namespace;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.name.Topics;
-import io.tailrace.embedded.EmbeddedPostgres;
+import io.tailrace.localservers.EmbeddedPostgres;
 import io.tailrace.postgres.Sql;
 import io.tailrace.schema.Ownership;
 import io.tailrace.schema.Schema;

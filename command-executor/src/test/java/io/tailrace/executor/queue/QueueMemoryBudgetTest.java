@@ -2,7 +2,7 @@ package io.tailrace.executor.queue;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.broker.offsets.OffsetMetadata;
+import io.tailrace.kafka.offsets.OffsetMetadata;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;

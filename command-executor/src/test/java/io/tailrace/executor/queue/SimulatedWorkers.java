@@ -2,7 +2,7 @@ package io.tailrace.executor.queue;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.broker.offsets.OffsetMetadata;
+import io.tailrace.kafka.offsets.OffsetMetadata;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.Bytes;

@@ -2,8 +2,8 @@ package io.tailrace.executor.scrub;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.broker.subscription.CatchUp;
-import io.tailrace.broker.subscription.Enrollment;
+import io.tailrace.kafka.subscription.CatchUp;
+import io.tailrace.kafka.subscription.Enrollment;
 import io.tailrace.contract.route.OnDeadLetter;
 import io.tailrace.executor.scrub.ScrubRequest.Delivery;
 import java.util.List;

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.name.TableNames;
-import io.tailrace.embedded.EmbeddedPostgres;
+import io.tailrace.localservers.EmbeddedPostgres;
 import io.tailrace.testkit.AbsentStandby;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;

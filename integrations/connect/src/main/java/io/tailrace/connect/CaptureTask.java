@@ -2,7 +2,7 @@ package io.tailrace.connect;
 
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
-import io.tailrace.broker.topic.FittedPart;
+import io.tailrace.kafka.topic.FittedPart;
 import io.tailrace.contract.Daemons;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.Part;

@@ -1,6 +1,6 @@
 package io.tailrace.connect;
 
-import io.tailrace.broker.client.ByteProducer;
+import io.tailrace.kafka.client.ByteProducer;
 import java.util.Comparator;
 import java.util.Map;
 import java.util.Optional;

@@ -1,8 +1,8 @@
 package io.tailrace.connect;
 
-import io.tailrace.broker.client.AdminCalls;
-import io.tailrace.broker.client.KafkaClients;
-import io.tailrace.broker.client.KafkaErrors;
+import io.tailrace.kafka.client.AdminCalls;
+import io.tailrace.kafka.client.KafkaClients;
+import io.tailrace.kafka.client.KafkaErrors;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.KafkaConfig;
 import java.util.ArrayList;

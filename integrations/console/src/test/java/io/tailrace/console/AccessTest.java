@@ -3,7 +3,7 @@ package io.tailrace.console;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.contract.config.ConfigReader;
-import io.tailrace.embedded.harness.ConfigTree;
+import io.tailrace.localservers.harness.ConfigTree;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import java.io.IOException;

@@ -1,9 +1,9 @@
 package io.tailrace.operations.contracts;
 
-import io.tailrace.broker.client.KafkaHeaders;
-import io.tailrace.broker.read.ScanLimit;
-import io.tailrace.broker.read.ScanResult;
-import io.tailrace.broker.read.TopicScanner;
+import io.tailrace.kafka.client.KafkaHeaders;
+import io.tailrace.kafka.read.ScanLimit;
+import io.tailrace.kafka.read.ScanResult;
+import io.tailrace.kafka.read.TopicScanner;
 import io.tailrace.contract.Deadline;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.CommitTime;

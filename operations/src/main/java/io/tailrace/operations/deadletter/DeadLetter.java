@@ -1,7 +1,7 @@
 package io.tailrace.operations.deadletter;
 
-import io.tailrace.broker.deadletter.DeadLetterIds;
-import io.tailrace.broker.read.CompactedTopicReader.LatestRecord;
+import io.tailrace.kafka.deadletter.DeadLetterIds;
+import io.tailrace.kafka.read.CompactedTopicReader.LatestRecord;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.name.Topics;

@@ -1,6 +1,6 @@
 package io.tailrace.operations.deadletter;
 
-import io.tailrace.broker.deadletter.DeadLetterIds;
+import io.tailrace.kafka.deadletter.DeadLetterIds;
 import io.tailrace.contract.name.NamePattern;
 import io.tailrace.operations.OperationFailedException;
 import io.tailrace.operations.TimeWindow;

@@ -1,9 +1,9 @@
 package io.tailrace.operations.deadletter;
 
-import io.tailrace.broker.deadletter.DeadLetterIds;
-import io.tailrace.broker.deadletter.DeadLetterLog;
-import io.tailrace.broker.read.CompactedTopicReader.LatestRecord;
-import io.tailrace.broker.read.TopicFollower;
+import io.tailrace.kafka.deadletter.DeadLetterIds;
+import io.tailrace.kafka.deadletter.DeadLetterLog;
+import io.tailrace.kafka.read.CompactedTopicReader.LatestRecord;
+import io.tailrace.kafka.read.TopicFollower;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.record.Bytes;
 import java.time.Clock;

@@ -1,10 +1,10 @@
 package io.tailrace.operations.deadletter;
 
-import io.tailrace.broker.deadletter.DeadLetterIds;
-import io.tailrace.broker.deadletter.DeadLetterLog;
-import io.tailrace.broker.read.CompactedTopicReader;
-import io.tailrace.broker.read.CompactedTopicReader.LatestRecord;
-import io.tailrace.broker.read.RecordFetcher;
+import io.tailrace.kafka.deadletter.DeadLetterIds;
+import io.tailrace.kafka.deadletter.DeadLetterLog;
+import io.tailrace.kafka.read.CompactedTopicReader;
+import io.tailrace.kafka.read.CompactedTopicReader.LatestRecord;
+import io.tailrace.kafka.read.RecordFetcher;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.operations.deadletter.DeadLetterCatalog.Group;
 import java.time.Duration;

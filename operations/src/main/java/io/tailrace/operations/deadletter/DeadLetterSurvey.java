@@ -1,12 +1,12 @@
 package io.tailrace.operations.deadletter;
 
-import io.tailrace.broker.client.AdminCalls;
-import io.tailrace.broker.client.ClientSettings;
-import io.tailrace.broker.client.KafkaClients;
-import io.tailrace.broker.deadletter.DeadLetterLog;
-import io.tailrace.broker.read.ScanLimit;
-import io.tailrace.broker.read.ScanResult;
-import io.tailrace.broker.read.TopicScanner;
+import io.tailrace.kafka.client.AdminCalls;
+import io.tailrace.kafka.client.ClientSettings;
+import io.tailrace.kafka.client.KafkaClients;
+import io.tailrace.kafka.deadletter.DeadLetterLog;
+import io.tailrace.kafka.read.ScanLimit;
+import io.tailrace.kafka.read.ScanResult;
+import io.tailrace.kafka.read.TopicScanner;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import java.time.Clock;

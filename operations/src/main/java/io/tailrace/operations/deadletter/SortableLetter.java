@@ -1,6 +1,6 @@
 package io.tailrace.operations.deadletter;
 
-import io.tailrace.broker.deadletter.DeadLetterLog;
+import io.tailrace.kafka.deadletter.DeadLetterLog;
 import io.tailrace.contract.record.Place;
 import java.util.Comparator;
 import java.util.List;

@@ -1,10 +1,10 @@
 package io.tailrace.operations.erase;
 
-import io.tailrace.broker.client.AdminCalls;
-import io.tailrace.broker.client.KafkaHeaders;
-import io.tailrace.broker.read.TopicScanner;
-import io.tailrace.broker.topic.PartitionHistory;
-import io.tailrace.broker.topic.RecordedDestinations;
+import io.tailrace.kafka.client.AdminCalls;
+import io.tailrace.kafka.client.KafkaHeaders;
+import io.tailrace.kafka.read.TopicScanner;
+import io.tailrace.kafka.topic.PartitionHistory;
+import io.tailrace.kafka.topic.RecordedDestinations;
 import io.tailrace.contract.config.InboundConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;

@@ -1,10 +1,10 @@
 package io.tailrace.operations.erase;
 
-import io.tailrace.broker.client.AdminCalls;
-import io.tailrace.broker.client.KafkaClients;
-import io.tailrace.broker.offsets.GroupProgress;
-import io.tailrace.broker.read.ScanLimit;
-import io.tailrace.broker.read.TopicScanner;
+import io.tailrace.kafka.client.AdminCalls;
+import io.tailrace.kafka.client.KafkaClients;
+import io.tailrace.kafka.offsets.GroupProgress;
+import io.tailrace.kafka.read.ScanLimit;
+import io.tailrace.kafka.read.TopicScanner;
 import io.tailrace.contract.Deadline;
 import io.tailrace.contract.StopSignal;
 import io.tailrace.contract.config.TailraceConfig;

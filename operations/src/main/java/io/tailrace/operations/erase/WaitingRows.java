@@ -1,10 +1,10 @@
 package io.tailrace.operations.erase;
 
-import io.tailrace.broker.read.CompactedTopicReader;
-import io.tailrace.broker.store.LaneKey;
-import io.tailrace.broker.store.RowState;
-import io.tailrace.broker.store.StoredRow;
-import io.tailrace.broker.store.StoredRowPrefix;
+import io.tailrace.kafka.read.CompactedTopicReader;
+import io.tailrace.kafka.store.LaneKey;
+import io.tailrace.kafka.store.RowState;
+import io.tailrace.kafka.store.StoredRow;
+import io.tailrace.kafka.store.StoredRowPrefix;
 import io.tailrace.contract.SafeText;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;

@@ -1,7 +1,7 @@
 package io.tailrace.operations.history;
 
-import io.tailrace.broker.history.Report;
-import io.tailrace.broker.history.Resolution;
+import io.tailrace.kafka.history.Report;
+import io.tailrace.kafka.history.Resolution;
 import io.tailrace.contract.history.Incident;
 import io.tailrace.contract.history.OutcomeCounts;
 import io.tailrace.contract.history.Reporter;

@@ -1,13 +1,13 @@
 package io.tailrace.operations.history;
 
-import io.tailrace.broker.client.ClientSettings;
-import io.tailrace.broker.client.KafkaErrors;
-import io.tailrace.broker.history.HistoryTopic;
-import io.tailrace.broker.history.ReportCodec;
-import io.tailrace.broker.history.Resolution;
-import io.tailrace.broker.read.ScanLimit;
-import io.tailrace.broker.read.TopicScanner;
-import io.tailrace.broker.topic.TopicDefaults;
+import io.tailrace.kafka.client.ClientSettings;
+import io.tailrace.kafka.client.KafkaErrors;
+import io.tailrace.kafka.history.HistoryTopic;
+import io.tailrace.kafka.history.ReportCodec;
+import io.tailrace.kafka.history.Resolution;
+import io.tailrace.kafka.read.ScanLimit;
+import io.tailrace.kafka.read.TopicScanner;
+import io.tailrace.kafka.topic.TopicDefaults;
 import io.tailrace.contract.Plural;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.config.TailraceConfig;

@@ -1,6 +1,6 @@
 package io.tailrace.operations.history;
 
-import io.tailrace.broker.history.Report;
+import io.tailrace.kafka.history.Report;
 import io.tailrace.contract.history.Reporter;
 import io.tailrace.contract.history.Subject;
 import io.tailrace.contract.name.Topics;

@@ -1,6 +1,6 @@
 package io.tailrace.operations.inbound;
 
-import io.tailrace.broker.client.AdminCalls;
+import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.contract.StartRefused;
 import java.util.ArrayList;
 import java.util.HashMap;

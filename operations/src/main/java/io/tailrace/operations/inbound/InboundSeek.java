@@ -1,8 +1,8 @@
 package io.tailrace.operations.inbound;
 
-import io.tailrace.broker.client.AdminCalls;
-import io.tailrace.broker.client.KafkaClients;
-import io.tailrace.broker.read.TopicScanner;
+import io.tailrace.kafka.client.AdminCalls;
+import io.tailrace.kafka.client.KafkaClients;
+import io.tailrace.kafka.read.TopicScanner;
 import io.tailrace.contract.Plural;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.InboundConfig;

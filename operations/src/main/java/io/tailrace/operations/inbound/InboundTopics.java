@@ -1,8 +1,8 @@
 package io.tailrace.operations.inbound;
 
-import io.tailrace.broker.client.ClientSettings;
-import io.tailrace.broker.read.ScanLimit;
-import io.tailrace.broker.read.TopicScanner;
+import io.tailrace.kafka.client.ClientSettings;
+import io.tailrace.kafka.read.ScanLimit;
+import io.tailrace.kafka.read.TopicScanner;
 import io.tailrace.contract.config.InboundConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.record.InboundOutcome;

@@ -1,7 +1,7 @@
 package io.tailrace.operations.inbound;
 
-import io.tailrace.broker.client.AdminCalls;
-import io.tailrace.broker.read.TopicScanner;
+import io.tailrace.kafka.client.AdminCalls;
+import io.tailrace.kafka.read.TopicScanner;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.HashMap;

@@ -1,10 +1,10 @@
 package io.tailrace.operations.lanes;
 
-import io.tailrace.broker.read.ScanLimit;
-import io.tailrace.broker.read.TopicScanner;
-import io.tailrace.broker.store.LaneKey;
-import io.tailrace.broker.store.RowState;
-import io.tailrace.broker.store.StoredRowPrefix;
+import io.tailrace.kafka.read.ScanLimit;
+import io.tailrace.kafka.read.TopicScanner;
+import io.tailrace.kafka.store.LaneKey;
+import io.tailrace.kafka.store.RowState;
+import io.tailrace.kafka.store.StoredRowPrefix;
 import io.tailrace.contract.record.Place;
 import io.tailrace.operations.OperationFailedException;
 import io.tailrace.operations.StoredValues;

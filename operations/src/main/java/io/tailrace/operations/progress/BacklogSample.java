@@ -1,7 +1,7 @@
 package io.tailrace.operations.progress;
 
-import io.tailrace.broker.client.KafkaHeaders;
-import io.tailrace.broker.offsets.PartitionBacklog;
+import io.tailrace.kafka.client.KafkaHeaders;
+import io.tailrace.kafka.offsets.PartitionBacklog;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.RecordKind;

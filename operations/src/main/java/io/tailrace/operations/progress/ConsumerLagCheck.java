@@ -1,14 +1,14 @@
 package io.tailrace.operations.progress;
 
-import io.tailrace.broker.client.AdminCalls;
-import io.tailrace.broker.client.KafkaClients;
-import io.tailrace.broker.client.KafkaHeaders;
-import io.tailrace.broker.offsets.GroupProgress;
-import io.tailrace.broker.offsets.OffsetMetadata;
-import io.tailrace.broker.read.RecordFetcher;
-import io.tailrace.broker.read.ScanLimit;
-import io.tailrace.broker.read.TopicScanner;
-import io.tailrace.broker.topic.PartitionHistory;
+import io.tailrace.kafka.client.AdminCalls;
+import io.tailrace.kafka.client.KafkaClients;
+import io.tailrace.kafka.client.KafkaHeaders;
+import io.tailrace.kafka.offsets.GroupProgress;
+import io.tailrace.kafka.offsets.OffsetMetadata;
+import io.tailrace.kafka.read.RecordFetcher;
+import io.tailrace.kafka.read.ScanLimit;
+import io.tailrace.kafka.read.TopicScanner;
+import io.tailrace.kafka.topic.PartitionHistory;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;

@@ -1,6 +1,6 @@
 package io.tailrace.operations.progress;
 
-import io.tailrace.broker.offsets.PartitionBacklog;
+import io.tailrace.kafka.offsets.PartitionBacklog;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.operations.OperatorDatabase;

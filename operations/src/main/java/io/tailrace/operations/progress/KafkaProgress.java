@@ -1,15 +1,15 @@
 package io.tailrace.operations.progress;
 
-import io.tailrace.broker.client.AdminCalls;
-import io.tailrace.broker.client.ClientSettings;
-import io.tailrace.broker.client.KafkaHeaders;
-import io.tailrace.broker.offsets.GroupProgress;
-import io.tailrace.broker.offsets.OffsetMetadata;
-import io.tailrace.broker.offsets.PartitionBacklog;
-import io.tailrace.broker.read.ScanLimit;
-import io.tailrace.broker.read.ScanResult;
-import io.tailrace.broker.read.TopicScanner;
-import io.tailrace.broker.subscription.Enrollment;
+import io.tailrace.kafka.client.AdminCalls;
+import io.tailrace.kafka.client.ClientSettings;
+import io.tailrace.kafka.client.KafkaHeaders;
+import io.tailrace.kafka.offsets.GroupProgress;
+import io.tailrace.kafka.offsets.OffsetMetadata;
+import io.tailrace.kafka.offsets.PartitionBacklog;
+import io.tailrace.kafka.read.ScanLimit;
+import io.tailrace.kafka.read.ScanResult;
+import io.tailrace.kafka.read.TopicScanner;
+import io.tailrace.kafka.subscription.Enrollment;
 import io.tailrace.contract.Deadline;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.config.SubscriptionConfig;

@@ -1,9 +1,9 @@
 package io.tailrace.operations.progress;
 
-import io.tailrace.broker.client.AdminCalls;
-import io.tailrace.broker.client.KafkaClients;
-import io.tailrace.broker.client.KafkaErrors;
-import io.tailrace.broker.topic.TopicRisks;
+import io.tailrace.kafka.client.AdminCalls;
+import io.tailrace.kafka.client.KafkaClients;
+import io.tailrace.kafka.client.KafkaErrors;
+import io.tailrace.kafka.topic.TopicRisks;
 import io.tailrace.contract.Daemons;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.config.SourceConfig;

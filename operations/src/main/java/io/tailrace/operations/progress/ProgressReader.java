@@ -1,7 +1,7 @@
 package io.tailrace.operations.progress;
 
-import io.tailrace.broker.client.KafkaClients;
-import io.tailrace.broker.read.TopicScanner;
+import io.tailrace.kafka.client.KafkaClients;
+import io.tailrace.kafka.read.TopicScanner;
 import io.tailrace.contract.config.TailraceConfig;
 import java.time.Clock;
 import java.time.Duration;

@@ -1,8 +1,8 @@
 package io.tailrace.operations.reconcile;
 
-import io.tailrace.broker.deadletter.DiscardLog;
-import io.tailrace.broker.offsets.TopicLosses;
-import io.tailrace.broker.subscription.WithheldEvents;
+import io.tailrace.kafka.deadletter.DiscardLog;
+import io.tailrace.kafka.offsets.TopicLosses;
+import io.tailrace.kafka.subscription.WithheldEvents;
 import io.tailrace.contract.config.ContractsConfig;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;

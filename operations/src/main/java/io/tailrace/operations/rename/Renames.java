@@ -1,6 +1,6 @@
 package io.tailrace.operations.rename;
 
-import io.tailrace.broker.topic.OperationsTopic;
+import io.tailrace.kafka.topic.OperationsTopic;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.OperationsKey;
 import java.util.Map;

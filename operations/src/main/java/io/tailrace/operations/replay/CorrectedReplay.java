@@ -1,8 +1,8 @@
 package io.tailrace.operations.replay;
 
-import io.tailrace.broker.client.AdminCalls;
-import io.tailrace.broker.client.KafkaClients;
-import io.tailrace.broker.subscription.Enrollment;
+import io.tailrace.kafka.client.AdminCalls;
+import io.tailrace.kafka.client.KafkaClients;
+import io.tailrace.kafka.subscription.Enrollment;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;

@@ -1,8 +1,8 @@
 package io.tailrace.operations.replay;
 
-import io.tailrace.broker.client.KafkaHeaders;
-import io.tailrace.broker.deadletter.DeadLetterIds;
-import io.tailrace.broker.deadletter.DiscardLog;
+import io.tailrace.kafka.client.KafkaHeaders;
+import io.tailrace.kafka.deadletter.DeadLetterIds;
+import io.tailrace.kafka.deadletter.DiscardLog;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;

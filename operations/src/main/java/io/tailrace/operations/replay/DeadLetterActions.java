@@ -1,6 +1,6 @@
 package io.tailrace.operations.replay;
 
-import io.tailrace.broker.deadletter.DiscardLog;
+import io.tailrace.kafka.deadletter.DiscardLog;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.operations.OperationFailedException;

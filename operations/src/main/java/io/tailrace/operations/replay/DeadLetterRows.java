@@ -1,7 +1,7 @@
 package io.tailrace.operations.replay;
 
-import io.tailrace.broker.deadletter.DeadLetterIds;
-import io.tailrace.broker.store.LaneKey;
+import io.tailrace.kafka.deadletter.DeadLetterIds;
+import io.tailrace.kafka.store.LaneKey;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.TableNames;

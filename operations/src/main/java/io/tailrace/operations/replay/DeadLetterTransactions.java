@@ -1,9 +1,9 @@
 package io.tailrace.operations.replay;
 
-import io.tailrace.broker.client.FailureKinds;
-import io.tailrace.broker.client.KafkaClients;
-import io.tailrace.broker.client.WriteBudget;
-import io.tailrace.broker.deadletter.DeadLetterLog;
+import io.tailrace.kafka.client.FailureKinds;
+import io.tailrace.kafka.client.KafkaClients;
+import io.tailrace.kafka.client.WriteBudget;
+import io.tailrace.kafka.deadletter.DeadLetterLog;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.operations.OperationFailedException;
 import io.tailrace.operations.deadletter.DeadLetter;

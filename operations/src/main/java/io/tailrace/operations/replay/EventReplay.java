@@ -1,6 +1,6 @@
 package io.tailrace.operations.replay;
 
-import io.tailrace.broker.read.RecordFetcher;
+import io.tailrace.kafka.read.RecordFetcher;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.operations.deadletter.DeadLetter;
 import io.tailrace.operations.deadletter.DeadLetterFilter;

@@ -1,16 +1,16 @@
 package io.tailrace.operations.replay;
 
-import io.tailrace.broker.client.KafkaClients;
-import io.tailrace.broker.client.KafkaHeaders;
-import io.tailrace.broker.deadletter.DeadLetterIds;
-import io.tailrace.broker.offsets.GroupProgress;
-import io.tailrace.broker.read.ScanLimit;
-import io.tailrace.broker.read.TopicScanner;
-import io.tailrace.broker.store.LaneKey;
-import io.tailrace.broker.store.StoredRowPrefix;
-import io.tailrace.broker.topic.Horizon;
-import io.tailrace.broker.topic.KeyPartitions;
-import io.tailrace.broker.topic.PartitionHistory;
+import io.tailrace.kafka.client.KafkaClients;
+import io.tailrace.kafka.client.KafkaHeaders;
+import io.tailrace.kafka.deadletter.DeadLetterIds;
+import io.tailrace.kafka.offsets.GroupProgress;
+import io.tailrace.kafka.read.ScanLimit;
+import io.tailrace.kafka.read.TopicScanner;
+import io.tailrace.kafka.store.LaneKey;
+import io.tailrace.kafka.store.StoredRowPrefix;
+import io.tailrace.kafka.topic.Horizon;
+import io.tailrace.kafka.topic.KeyPartitions;
+import io.tailrace.kafka.topic.PartitionHistory;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.CommitTime;
 import io.tailrace.contract.header.HeaderName;

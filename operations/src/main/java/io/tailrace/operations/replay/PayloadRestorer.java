@@ -1,11 +1,11 @@
 package io.tailrace.operations.replay;
 
-import io.tailrace.broker.client.KafkaClients;
-import io.tailrace.broker.read.RawEventFetcher;
-import io.tailrace.broker.read.RawEventFetcher.Location;
-import io.tailrace.broker.topic.TopicCatalog;
-import io.tailrace.broker.topic.TopicDefaults;
-import io.tailrace.broker.topic.TopicProvisioner;
+import io.tailrace.kafka.client.KafkaClients;
+import io.tailrace.kafka.read.RawEventFetcher;
+import io.tailrace.kafka.read.RawEventFetcher.Location;
+import io.tailrace.kafka.topic.TopicCatalog;
+import io.tailrace.kafka.topic.TopicDefaults;
+import io.tailrace.kafka.topic.TopicProvisioner;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.ContractsConfig;
 import io.tailrace.contract.config.SourceConfig;

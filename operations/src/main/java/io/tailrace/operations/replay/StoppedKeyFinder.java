@@ -1,9 +1,9 @@
 package io.tailrace.operations.replay;
 
-import io.tailrace.broker.read.ScanLimit;
-import io.tailrace.broker.read.TopicScanner;
-import io.tailrace.broker.store.StoredRowPrefix;
-import io.tailrace.broker.topic.KeyPartitions;
+import io.tailrace.kafka.read.ScanLimit;
+import io.tailrace.kafka.read.TopicScanner;
+import io.tailrace.kafka.store.StoredRowPrefix;
+import io.tailrace.kafka.topic.KeyPartitions;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Place;

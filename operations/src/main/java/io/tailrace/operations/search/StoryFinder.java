@@ -1,6 +1,6 @@
 package io.tailrace.operations.search;
 
-import io.tailrace.broker.deadletter.DeadLetterIds;
+import io.tailrace.kafka.deadletter.DeadLetterIds;
 import io.tailrace.contract.Deadline;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;

@@ -1,8 +1,8 @@
 package io.tailrace.operations.status;
 
-import io.tailrace.broker.client.KafkaClients;
-import io.tailrace.broker.client.ReplicationCheck.TooFewBrokers;
-import io.tailrace.broker.topic.TopicRisks;
+import io.tailrace.kafka.client.KafkaClients;
+import io.tailrace.kafka.client.ReplicationCheck.TooFewBrokers;
+import io.tailrace.kafka.topic.TopicRisks;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.operations.OperatorDatabase;

@@ -1,6 +1,6 @@
 package io.tailrace.operations.status;
 
-import io.tailrace.broker.client.KafkaErrors;
+import io.tailrace.kafka.client.KafkaErrors;
 import io.tailrace.contract.Daemons;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.operations.OperationFailedException;

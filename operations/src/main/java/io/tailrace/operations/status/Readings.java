@@ -1,6 +1,6 @@
 package io.tailrace.operations.status;
 
-import io.tailrace.broker.client.ReplicationCheck.TooFewBrokers;
+import io.tailrace.kafka.client.ReplicationCheck.TooFewBrokers;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.operations.deadletter.DeadLetterSummary;
 import io.tailrace.operations.inbound.InboundTopic;

@@ -1,6 +1,6 @@
 package io.tailrace.operations.status;
 
-import io.tailrace.broker.topic.TopicCatalog;
+import io.tailrace.kafka.topic.TopicCatalog;
 import io.tailrace.contract.Plural;
 import io.tailrace.contract.SafeText;
 import io.tailrace.contract.config.SourceConfig;

@@ -1,6 +1,6 @@
 package io.tailrace.operations.status;
 
-import io.tailrace.broker.history.RowWatch;
+import io.tailrace.kafka.history.RowWatch;
 import io.tailrace.contract.Plural;
 import io.tailrace.contract.SafeText;
 import io.tailrace.contract.config.SourceConfig;

@@ -1,14 +1,14 @@
 package io.tailrace.operations.status;
 
-import io.tailrace.broker.client.AdminCalls;
-import io.tailrace.broker.client.ClientSettings;
-import io.tailrace.broker.client.KafkaClients;
-import io.tailrace.broker.offsets.GroupProgress;
-import io.tailrace.broker.offsets.PartitionBacklog;
-import io.tailrace.broker.read.CompactedTopicReader;
-import io.tailrace.broker.read.ScanLimit;
-import io.tailrace.broker.read.TopicScanner;
-import io.tailrace.broker.subscription.Enrollment;
+import io.tailrace.kafka.client.AdminCalls;
+import io.tailrace.kafka.client.ClientSettings;
+import io.tailrace.kafka.client.KafkaClients;
+import io.tailrace.kafka.offsets.GroupProgress;
+import io.tailrace.kafka.offsets.PartitionBacklog;
+import io.tailrace.kafka.read.CompactedTopicReader;
+import io.tailrace.kafka.read.ScanLimit;
+import io.tailrace.kafka.read.TopicScanner;
+import io.tailrace.kafka.subscription.Enrollment;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;

@@ -1,7 +1,7 @@
 package io.tailrace.operations.subscription;
 
-import io.tailrace.broker.read.RawEventFetcher;
-import io.tailrace.broker.read.RawEventFetcher.Location;
+import io.tailrace.kafka.read.RawEventFetcher;
+import io.tailrace.kafka.read.RawEventFetcher.Location;
 import io.tailrace.contract.config.ContractsConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.event.StoredEvent;

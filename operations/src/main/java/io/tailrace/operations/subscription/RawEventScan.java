@@ -1,12 +1,12 @@
 package io.tailrace.operations.subscription;
 
-import io.tailrace.broker.client.KafkaHeaders;
-import io.tailrace.broker.read.RawEventFetcher;
-import io.tailrace.broker.read.ScanLimit;
-import io.tailrace.broker.read.ScanResult;
-import io.tailrace.broker.read.TopicScanner;
-import io.tailrace.broker.subscription.RefusedEvents;
-import io.tailrace.broker.topic.PartitionHistory;
+import io.tailrace.kafka.client.KafkaHeaders;
+import io.tailrace.kafka.read.RawEventFetcher;
+import io.tailrace.kafka.read.ScanLimit;
+import io.tailrace.kafka.read.ScanResult;
+import io.tailrace.kafka.read.TopicScanner;
+import io.tailrace.kafka.subscription.RefusedEvents;
+import io.tailrace.kafka.topic.PartitionHistory;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.event.StoredEvent;

@@ -1,6 +1,6 @@
 package io.tailrace.operations.subscription;
 
-import io.tailrace.broker.client.KafkaHeaders;
+import io.tailrace.kafka.client.KafkaHeaders;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.event.StoredEvent;
 import io.tailrace.contract.header.HeaderName;

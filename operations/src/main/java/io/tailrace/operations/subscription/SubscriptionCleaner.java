@@ -1,10 +1,10 @@
 package io.tailrace.operations.subscription;
 
-import io.tailrace.broker.client.AdminCalls;
-import io.tailrace.broker.client.KafkaClients;
-import io.tailrace.broker.client.KafkaErrors;
-import io.tailrace.broker.subscription.Enrollments;
-import io.tailrace.broker.topic.RecordedSubscriptions;
+import io.tailrace.kafka.client.AdminCalls;
+import io.tailrace.kafka.client.KafkaClients;
+import io.tailrace.kafka.client.KafkaErrors;
+import io.tailrace.kafka.subscription.Enrollments;
+import io.tailrace.kafka.topic.RecordedSubscriptions;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;

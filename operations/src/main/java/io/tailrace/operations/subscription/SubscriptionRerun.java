@@ -1,6 +1,6 @@
 package io.tailrace.operations.subscription;
 
-import io.tailrace.broker.topic.OperationsTopic;
+import io.tailrace.kafka.topic.OperationsTopic;
 import io.tailrace.contract.config.ContractsConfig;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;

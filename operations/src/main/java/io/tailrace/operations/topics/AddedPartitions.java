@@ -1,7 +1,7 @@
 package io.tailrace.operations.topics;
 
-import io.tailrace.broker.client.AdminCalls;
-import io.tailrace.broker.client.MetadataLag;
+import io.tailrace.kafka.client.AdminCalls;
+import io.tailrace.kafka.client.MetadataLag;
 import io.tailrace.contract.StartRefused;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,10 +1,10 @@
 package io.tailrace.operations.topics;
 
-import io.tailrace.broker.client.AdminCalls;
-import io.tailrace.broker.client.KafkaHeaders;
-import io.tailrace.broker.offsets.GroupProgress;
-import io.tailrace.broker.offsets.OffsetCheckpoint;
-import io.tailrace.broker.offsets.OffsetMetadata;
+import io.tailrace.kafka.client.AdminCalls;
+import io.tailrace.kafka.client.KafkaHeaders;
+import io.tailrace.kafka.offsets.GroupProgress;
+import io.tailrace.kafka.offsets.OffsetCheckpoint;
+import io.tailrace.kafka.offsets.OffsetMetadata;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;

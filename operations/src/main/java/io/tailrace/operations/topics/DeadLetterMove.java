@@ -1,14 +1,14 @@
 package io.tailrace.operations.topics;
 
-import io.tailrace.broker.client.AdminCalls;
-import io.tailrace.broker.client.KafkaErrors;
-import io.tailrace.broker.client.MetadataLag;
-import io.tailrace.broker.deadletter.DeadLetterIds;
-import io.tailrace.broker.topic.KeyPartitions;
-import io.tailrace.broker.topic.OperationsTopic;
-import io.tailrace.broker.topic.TopicGeneration;
-import io.tailrace.broker.topic.TopicProvisioner;
-import io.tailrace.broker.topic.TopicSpec;
+import io.tailrace.kafka.client.AdminCalls;
+import io.tailrace.kafka.client.KafkaErrors;
+import io.tailrace.kafka.client.MetadataLag;
+import io.tailrace.kafka.deadletter.DeadLetterIds;
+import io.tailrace.kafka.topic.KeyPartitions;
+import io.tailrace.kafka.topic.OperationsTopic;
+import io.tailrace.kafka.topic.TopicGeneration;
+import io.tailrace.kafka.topic.TopicProvisioner;
+import io.tailrace.kafka.topic.TopicSpec;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.record.Bytes;
 import java.time.Clock;

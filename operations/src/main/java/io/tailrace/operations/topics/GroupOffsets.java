@@ -1,11 +1,11 @@
 package io.tailrace.operations.topics;
 
-import io.tailrace.broker.offsets.GroupOffsetInitializer;
-import io.tailrace.broker.offsets.GroupProgress;
-import io.tailrace.broker.offsets.OffsetCheckpoint;
-import io.tailrace.broker.offsets.OffsetMetadata;
-import io.tailrace.broker.read.ScanLimit;
-import io.tailrace.broker.read.TopicScanner;
+import io.tailrace.kafka.offsets.GroupOffsetInitializer;
+import io.tailrace.kafka.offsets.GroupProgress;
+import io.tailrace.kafka.offsets.OffsetCheckpoint;
+import io.tailrace.kafka.offsets.OffsetMetadata;
+import io.tailrace.kafka.read.ScanLimit;
+import io.tailrace.kafka.read.TopicScanner;
 import io.tailrace.contract.config.TailraceConfig;
 import java.util.HashMap;
 import java.util.List;

@@ -1,8 +1,8 @@
 package io.tailrace.operations.topics;
 
-import io.tailrace.broker.client.AdminCalls;
-import io.tailrace.broker.topic.TopicCatalog;
-import io.tailrace.broker.topic.TopicSpec;
+import io.tailrace.kafka.client.AdminCalls;
+import io.tailrace.kafka.topic.TopicCatalog;
+import io.tailrace.kafka.topic.TopicSpec;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.operations.rename.Renames;

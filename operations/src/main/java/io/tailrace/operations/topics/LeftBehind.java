@@ -1,14 +1,14 @@
 package io.tailrace.operations.topics;
 
-import io.tailrace.broker.offsets.GroupProgress;
-import io.tailrace.broker.offsets.OffsetMetadata;
-import io.tailrace.broker.offsets.SubscriptionRecords;
-import io.tailrace.broker.read.ScanLimit;
-import io.tailrace.broker.read.TopicScanner;
-import io.tailrace.broker.subscription.Enrollment;
-import io.tailrace.broker.subscription.Enrollments;
-import io.tailrace.broker.topic.OperationsTopic;
-import io.tailrace.broker.topic.TopicGeneration;
+import io.tailrace.kafka.offsets.GroupProgress;
+import io.tailrace.kafka.offsets.OffsetMetadata;
+import io.tailrace.kafka.offsets.SubscriptionRecords;
+import io.tailrace.kafka.read.ScanLimit;
+import io.tailrace.kafka.read.TopicScanner;
+import io.tailrace.kafka.subscription.Enrollment;
+import io.tailrace.kafka.subscription.Enrollments;
+import io.tailrace.kafka.topic.OperationsTopic;
+import io.tailrace.kafka.topic.TopicGeneration;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.operations.OperatorDatabase;
 import io.tailrace.operations.TimeWindow;

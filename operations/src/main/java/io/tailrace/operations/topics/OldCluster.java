@@ -1,12 +1,12 @@
 package io.tailrace.operations.topics;
 
-import io.tailrace.broker.client.AdminCalls;
-import io.tailrace.broker.client.KafkaClients;
-import io.tailrace.broker.topic.OperationsTopic;
-import io.tailrace.broker.topic.PartitionHistory;
-import io.tailrace.broker.topic.PartitionHistory.State;
-import io.tailrace.broker.topic.PartitionHistory.StoredCount;
-import io.tailrace.broker.topic.RecordedDestinations;
+import io.tailrace.kafka.client.AdminCalls;
+import io.tailrace.kafka.client.KafkaClients;
+import io.tailrace.kafka.topic.OperationsTopic;
+import io.tailrace.kafka.topic.PartitionHistory;
+import io.tailrace.kafka.topic.PartitionHistory.State;
+import io.tailrace.kafka.topic.PartitionHistory.StoredCount;
+import io.tailrace.kafka.topic.RecordedDestinations;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.InboundConfig;
 import io.tailrace.contract.config.TailraceConfig;

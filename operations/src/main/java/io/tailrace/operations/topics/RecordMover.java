@@ -1,11 +1,11 @@
 package io.tailrace.operations.topics;
 
-import io.tailrace.broker.client.ClientSettings;
-import io.tailrace.broker.client.KafkaClients;
-import io.tailrace.broker.client.WriteBudget;
-import io.tailrace.broker.read.CompactedTopicReader;
-import io.tailrace.broker.read.ScanLimit;
-import io.tailrace.broker.read.TopicScanner;
+import io.tailrace.kafka.client.ClientSettings;
+import io.tailrace.kafka.client.KafkaClients;
+import io.tailrace.kafka.client.WriteBudget;
+import io.tailrace.kafka.read.CompactedTopicReader;
+import io.tailrace.kafka.read.ScanLimit;
+import io.tailrace.kafka.read.TopicScanner;
 import io.tailrace.contract.Deadline;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.config.TailraceConfig;

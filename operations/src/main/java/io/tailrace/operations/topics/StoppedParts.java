@@ -1,14 +1,14 @@
 package io.tailrace.operations.topics;
 
-import io.tailrace.broker.client.AdminCalls;
-import io.tailrace.broker.client.KafkaTimeouts;
-import io.tailrace.broker.offsets.GroupProgress;
-import io.tailrace.broker.offsets.TopicLosses;
-import io.tailrace.broker.read.CompactedTopicReader;
-import io.tailrace.broker.read.ScanLimit;
-import io.tailrace.broker.read.TopicScanner;
-import io.tailrace.broker.topic.OperationsTopic;
-import io.tailrace.broker.topic.TopicGeneration;
+import io.tailrace.kafka.client.AdminCalls;
+import io.tailrace.kafka.client.KafkaTimeouts;
+import io.tailrace.kafka.offsets.GroupProgress;
+import io.tailrace.kafka.offsets.TopicLosses;
+import io.tailrace.kafka.read.CompactedTopicReader;
+import io.tailrace.kafka.read.ScanLimit;
+import io.tailrace.kafka.read.TopicScanner;
+import io.tailrace.kafka.topic.OperationsTopic;
+import io.tailrace.kafka.topic.TopicGeneration;
 import io.tailrace.contract.Deadline;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.StopSignal;

@@ -1,8 +1,8 @@
 package io.tailrace.operations.topics;
 
-import io.tailrace.broker.client.KafkaHeaders;
-import io.tailrace.broker.offsets.OffsetMetadata;
-import io.tailrace.broker.topic.KeyPartitions;
+import io.tailrace.kafka.client.KafkaHeaders;
+import io.tailrace.kafka.offsets.OffsetMetadata;
+import io.tailrace.kafka.topic.KeyPartitions;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.record.ControlAction;
 import io.tailrace.operations.ForgetRequests;

@@ -1,9 +1,9 @@
 package io.tailrace.operations.trace;
 
-import io.tailrace.broker.read.TopicFollower;
-import io.tailrace.broker.store.LaneKey;
-import io.tailrace.broker.store.StoredRow;
-import io.tailrace.broker.store.StoredRowPrefix;
+import io.tailrace.kafka.read.TopicFollower;
+import io.tailrace.kafka.store.LaneKey;
+import io.tailrace.kafka.store.StoredRow;
+import io.tailrace.kafka.store.StoredRowPrefix;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.event.StoredEvent;
 import io.tailrace.contract.header.CommitTime;
@@ -113,7 +113,7 @@ final class EventLanes {
 
     private Head decode(ConsumerRecord<byte[], byte[]> record) {
         StoredRow row = StoredValues.changelogValue(record, StoredRow::read);
-        boolean isStopped = row.prefix().state() == io.tailrace.broker.store.RowState.STOPPED;
+        boolean isStopped = row.prefix().state() == io.tailrace.kafka.store.RowState.STOPPED;
         int attempts = row.attempts();
         Headers headers = row.record().headers();
         String name = headers.text(HeaderName.CE_TYPE).orElse("");

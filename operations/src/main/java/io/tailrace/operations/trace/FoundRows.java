@@ -1,6 +1,6 @@
 package io.tailrace.operations.trace;
 
-import io.tailrace.broker.subscription.Enrollment;
+import io.tailrace.kafka.subscription.Enrollment;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.event.StoredEvent;

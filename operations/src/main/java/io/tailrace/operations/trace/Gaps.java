@@ -1,6 +1,6 @@
 package io.tailrace.operations.trace;
 
-import io.tailrace.broker.client.KafkaErrors;
+import io.tailrace.kafka.client.KafkaErrors;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.operations.OperationFailedException;
 import java.util.List;

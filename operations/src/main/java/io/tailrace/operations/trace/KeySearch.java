@@ -1,6 +1,6 @@
 package io.tailrace.operations.trace;
 
-import io.tailrace.broker.store.LaneKey;
+import io.tailrace.kafka.store.LaneKey;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;

@@ -1,9 +1,9 @@
 package io.tailrace.operations.trace;
 
-import io.tailrace.broker.read.ScanLimit;
-import io.tailrace.broker.read.ScanResult;
-import io.tailrace.broker.read.TopicScanner;
-import io.tailrace.broker.topic.PartitionHistory;
+import io.tailrace.kafka.read.ScanLimit;
+import io.tailrace.kafka.read.ScanResult;
+import io.tailrace.kafka.read.TopicScanner;
+import io.tailrace.kafka.topic.PartitionHistory;
 import io.tailrace.contract.Deadline;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;

@@ -1,10 +1,10 @@
 package io.tailrace.operations.trace;
 
-import io.tailrace.broker.client.KafkaClients;
-import io.tailrace.broker.deadletter.DeadLetterIds;
-import io.tailrace.broker.offsets.GroupProgress;
-import io.tailrace.broker.subscription.Enrollment;
-import io.tailrace.broker.subscription.Enrollments;
+import io.tailrace.kafka.client.KafkaClients;
+import io.tailrace.kafka.deadletter.DeadLetterIds;
+import io.tailrace.kafka.offsets.GroupProgress;
+import io.tailrace.kafka.subscription.Enrollment;
+import io.tailrace.kafka.subscription.Enrollments;
 import io.tailrace.contract.Deadline;
 import io.tailrace.contract.config.ContractsConfig;
 import io.tailrace.contract.config.SourceConfig;

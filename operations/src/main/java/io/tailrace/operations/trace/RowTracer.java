@@ -1,6 +1,6 @@
 package io.tailrace.operations.trace;
 
-import io.tailrace.broker.client.ClientSettings;
+import io.tailrace.kafka.client.ClientSettings;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;

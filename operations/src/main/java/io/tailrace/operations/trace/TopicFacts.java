@@ -1,8 +1,8 @@
 package io.tailrace.operations.trace;
 
-import io.tailrace.broker.client.KafkaHeaders;
-import io.tailrace.broker.read.RawEventFetcher;
-import io.tailrace.broker.read.TopicScanner;
+import io.tailrace.kafka.client.KafkaHeaders;
+import io.tailrace.kafka.read.RawEventFetcher;
+import io.tailrace.kafka.read.TopicScanner;
 import io.tailrace.contract.event.StoredEvent;
 import io.tailrace.contract.header.CommitTime;
 import io.tailrace.contract.header.HeaderName;

@@ -1,9 +1,9 @@
 package io.tailrace.operations.trace;
 
-import io.tailrace.broker.client.KafkaHeaders;
-import io.tailrace.broker.read.TopicScanner;
-import io.tailrace.broker.topic.KeyPartitions;
-import io.tailrace.broker.topic.PartitionHistory;
+import io.tailrace.kafka.client.KafkaHeaders;
+import io.tailrace.kafka.read.TopicScanner;
+import io.tailrace.kafka.topic.KeyPartitions;
+import io.tailrace.kafka.topic.PartitionHistory;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;

@@ -1,7 +1,7 @@
 package io.tailrace.operations.upkeep;
 
-import io.tailrace.broker.client.KafkaClients;
-import io.tailrace.broker.offsets.OffsetCheckpoint;
+import io.tailrace.kafka.client.KafkaClients;
+import io.tailrace.kafka.offsets.OffsetCheckpoint;
 import io.tailrace.contract.StopSignal;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.TableNames;

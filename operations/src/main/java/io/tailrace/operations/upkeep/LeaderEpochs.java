@@ -1,9 +1,9 @@
 package io.tailrace.operations.upkeep;
 
-import io.tailrace.broker.client.AdminCalls;
-import io.tailrace.broker.client.KafkaClients;
-import io.tailrace.broker.client.MarkerBugCheck;
-import io.tailrace.broker.topic.RecordedDestinations;
+import io.tailrace.kafka.client.AdminCalls;
+import io.tailrace.kafka.client.KafkaClients;
+import io.tailrace.kafka.client.MarkerBugCheck;
+import io.tailrace.kafka.topic.RecordedDestinations;
 import io.tailrace.contract.config.TailraceConfig;
 import java.time.Duration;
 import java.util.HashMap;

@@ -1,8 +1,8 @@
 package io.tailrace.operations.upkeep;
 
-import io.tailrace.broker.offsets.GroupProgress;
-import io.tailrace.broker.offsets.OffsetCheckpoint;
-import io.tailrace.broker.subscription.Enrollments;
+import io.tailrace.kafka.offsets.GroupProgress;
+import io.tailrace.kafka.offsets.OffsetCheckpoint;
+import io.tailrace.kafka.subscription.Enrollments;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
 import java.util.Optional;

@@ -1,9 +1,9 @@
 package io.tailrace.operations.upkeep;
 
-import io.tailrace.broker.client.KafkaClients;
-import io.tailrace.broker.offsets.CheckpointWriter;
-import io.tailrace.broker.offsets.TopicLosses;
-import io.tailrace.broker.topic.RecordedSubscriptions;
+import io.tailrace.kafka.client.KafkaClients;
+import io.tailrace.kafka.offsets.CheckpointWriter;
+import io.tailrace.kafka.offsets.TopicLosses;
+import io.tailrace.kafka.topic.RecordedSubscriptions;
 import io.tailrace.contract.StopSignal;
 import io.tailrace.contract.config.RetentionConfig;
 import io.tailrace.contract.config.TailraceConfig;

@@ -1,8 +1,8 @@
 package io.tailrace.operations.upkeep;
 
-import io.tailrace.broker.client.ClientSettings;
-import io.tailrace.broker.client.KafkaClients;
-import io.tailrace.broker.topic.TopicRisks;
+import io.tailrace.kafka.client.ClientSettings;
+import io.tailrace.kafka.client.KafkaClients;
+import io.tailrace.kafka.topic.TopicRisks;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.postgres.Sql;

@@ -1,7 +1,7 @@
 package io.tailrace.operations.upkeep;
 
-import io.tailrace.broker.client.ClientSettings;
-import io.tailrace.broker.topic.RecordedRules;
+import io.tailrace.kafka.client.ClientSettings;
+import io.tailrace.kafka.topic.RecordedRules;
 import io.tailrace.contract.config.RoutesConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.route.OnDeadLetter;

@@ -1,8 +1,8 @@
 package io.tailrace.operations.upkeep;
 
 import io.micrometer.core.instrument.MeterRegistry;
-import io.tailrace.broker.client.FailureKinds;
-import io.tailrace.broker.client.KafkaErrors;
+import io.tailrace.kafka.client.FailureKinds;
+import io.tailrace.kafka.client.KafkaErrors;
 import io.tailrace.contract.BackgroundLoop;
 import io.tailrace.contract.Deadline;
 import io.tailrace.contract.Health;

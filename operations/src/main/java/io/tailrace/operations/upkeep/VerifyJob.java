@@ -1,7 +1,7 @@
 package io.tailrace.operations.upkeep;
 
-import io.tailrace.broker.client.KafkaErrors;
-import io.tailrace.broker.topic.RecordedRules;
+import io.tailrace.kafka.client.KafkaErrors;
+import io.tailrace.kafka.topic.RecordedRules;
 import io.tailrace.contract.Deadline;
 import io.tailrace.contract.StopSignal;
 import io.tailrace.contract.config.TailraceConfig;

@@ -1,6 +1,6 @@
 package io.tailrace.operations.verify;
 
-import io.tailrace.broker.topic.PartitionHistory;
+import io.tailrace.kafka.topic.PartitionHistory;
 import io.tailrace.contract.header.CommitTime;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;

@@ -1,10 +1,10 @@
 package io.tailrace.operations.verify;
 
-import io.tailrace.broker.client.AdminCalls;
-import io.tailrace.broker.client.KafkaHeaders;
-import io.tailrace.broker.client.WriteBudget;
-import io.tailrace.broker.deadletter.DeadLetterLog;
-import io.tailrace.broker.read.RecordFetcher;
+import io.tailrace.kafka.client.AdminCalls;
+import io.tailrace.kafka.client.KafkaHeaders;
+import io.tailrace.kafka.client.WriteBudget;
+import io.tailrace.kafka.deadletter.DeadLetterLog;
+import io.tailrace.kafka.read.RecordFetcher;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;

@@ -18,7 +18,7 @@ import org.apache.kafka.common.TopicPartition;
  * @param finished by channel, the offsets below which its executors had finished before any topic was read
  * @param subscribers by name, with their enrollments from before any topic was read
  * @param engineGap present if the engine has not passed the rows
- * @param horizon see {@link io.tailrace.broker.topic.Horizon}
+ * @param horizon see {@link io.tailrace.kafka.topic.Horizon}
  */
 record JudgingContext(
         long since,

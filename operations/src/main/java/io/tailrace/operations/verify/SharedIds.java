@@ -1,7 +1,7 @@
 package io.tailrace.operations.verify;
 
-import io.tailrace.broker.client.KafkaHeaders;
-import io.tailrace.broker.read.RecordFetcher;
+import io.tailrace.kafka.client.KafkaHeaders;
+import io.tailrace.kafka.read.RecordFetcher;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.event.StoredEvent;
 import io.tailrace.contract.header.HeaderName;

@@ -1,7 +1,7 @@
 package io.tailrace.operations.verify;
 
-import io.tailrace.broker.subscription.Enrollment;
-import io.tailrace.broker.subscription.Enrollment.Span;
+import io.tailrace.kafka.subscription.Enrollment;
+import io.tailrace.kafka.subscription.Enrollment.Span;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.header.Addresses;
 import io.tailrace.contract.header.HeaderName;

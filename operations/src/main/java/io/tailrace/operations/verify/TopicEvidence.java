@@ -1,16 +1,16 @@
 package io.tailrace.operations.verify;
 
-import io.tailrace.broker.client.KafkaHeaders;
-import io.tailrace.broker.deadletter.DeadLetterIds;
-import io.tailrace.broker.store.LaneKey;
-import io.tailrace.broker.store.RawRecord;
-import io.tailrace.broker.store.RowState;
-import io.tailrace.broker.store.StoredRow;
-import io.tailrace.broker.store.StoredRowPrefix;
-import io.tailrace.broker.subscription.Enrollment;
-import io.tailrace.broker.subscription.Enrollments;
-import io.tailrace.broker.topic.PartitionHistory;
-import io.tailrace.broker.topic.RecordedDestinations;
+import io.tailrace.kafka.client.KafkaHeaders;
+import io.tailrace.kafka.deadletter.DeadLetterIds;
+import io.tailrace.kafka.store.LaneKey;
+import io.tailrace.kafka.store.RawRecord;
+import io.tailrace.kafka.store.RowState;
+import io.tailrace.kafka.store.StoredRow;
+import io.tailrace.kafka.store.StoredRowPrefix;
+import io.tailrace.kafka.subscription.Enrollment;
+import io.tailrace.kafka.subscription.Enrollments;
+import io.tailrace.kafka.topic.PartitionHistory;
+import io.tailrace.kafka.topic.RecordedDestinations;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.CommitTime;
 import io.tailrace.contract.header.HeaderName;

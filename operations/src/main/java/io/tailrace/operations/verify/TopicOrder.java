@@ -1,6 +1,6 @@
 package io.tailrace.operations.verify;
 
-import io.tailrace.broker.store.StoredRowPrefix;
+import io.tailrace.kafka.store.StoredRowPrefix;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
 import java.util.ArrayList;

@@ -1,9 +1,9 @@
 package io.tailrace.operations.verify;
 
-import io.tailrace.broker.client.KafkaErrors;
-import io.tailrace.broker.topic.Horizon;
-import io.tailrace.broker.topic.PartitionHistory;
-import io.tailrace.broker.topic.PartitionHistory.StoredCount;
+import io.tailrace.kafka.client.KafkaErrors;
+import io.tailrace.kafka.topic.Horizon;
+import io.tailrace.kafka.topic.PartitionHistory;
+import io.tailrace.kafka.topic.PartitionHistory.StoredCount;
 import io.tailrace.contract.Plural;
 import io.tailrace.contract.StopSignal;
 import io.tailrace.contract.config.InboundConfig;

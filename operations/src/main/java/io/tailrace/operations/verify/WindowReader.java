@@ -1,8 +1,8 @@
 package io.tailrace.operations.verify;
 
-import io.tailrace.broker.client.AdminCalls;
-import io.tailrace.broker.client.ClientSettings;
-import io.tailrace.broker.client.KafkaClients;
+import io.tailrace.kafka.client.AdminCalls;
+import io.tailrace.kafka.client.ClientSettings;
+import io.tailrace.kafka.client.KafkaClients;
 import io.tailrace.contract.Deadline;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.operations.verify.VerifyReport.Gap;

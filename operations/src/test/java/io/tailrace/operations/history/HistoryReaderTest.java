@@ -2,14 +2,14 @@ package io.tailrace.operations.history;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.broker.client.AdminCalls;
-import io.tailrace.broker.client.ClientSettings;
-import io.tailrace.broker.client.KafkaClients;
-import io.tailrace.broker.history.Activity;
-import io.tailrace.broker.history.HistoryTopic;
-import io.tailrace.broker.history.Report;
-import io.tailrace.broker.history.ReportCutter;
-import io.tailrace.broker.history.Resolution;
+import io.tailrace.kafka.client.AdminCalls;
+import io.tailrace.kafka.client.ClientSettings;
+import io.tailrace.kafka.client.KafkaClients;
+import io.tailrace.kafka.history.Activity;
+import io.tailrace.kafka.history.HistoryTopic;
+import io.tailrace.kafka.history.Report;
+import io.tailrace.kafka.history.ReportCutter;
+import io.tailrace.kafka.history.Resolution;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.history.Incident.Kind;

@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
-import io.tailrace.broker.history.HistoryRecorder;
+import io.tailrace.kafka.history.HistoryRecorder;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.Part;
 import io.tailrace.contract.config.TailraceConfig;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 
 import io.tailrace.contract.StopSignal;
 import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.embedded.EmbeddedPostgres;
+import io.tailrace.localservers.EmbeddedPostgres;
 import io.tailrace.operations.TableFixture;
 import io.tailrace.postgres.Sql;
 import io.tailrace.testkit.RealParts;

@@ -2,12 +2,12 @@ package io.tailrace.operations.reconcile;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.broker.client.KafkaHeaders;
-import io.tailrace.broker.store.LaneKey;
-import io.tailrace.broker.subscription.WithheldEvents;
-import io.tailrace.broker.topic.PartitionHistory;
-import io.tailrace.broker.topic.PartitionHistory.EarlierCount;
-import io.tailrace.broker.topic.PartitionHistory.StoredCount;
+import io.tailrace.kafka.client.KafkaHeaders;
+import io.tailrace.kafka.store.LaneKey;
+import io.tailrace.kafka.subscription.WithheldEvents;
+import io.tailrace.kafka.topic.PartitionHistory;
+import io.tailrace.kafka.topic.PartitionHistory.EarlierCount;
+import io.tailrace.kafka.topic.PartitionHistory.StoredCount;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;

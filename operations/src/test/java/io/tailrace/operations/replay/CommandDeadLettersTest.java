@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.tuple;
 
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
-import io.tailrace.embedded.harness.SqlRunner;
+import io.tailrace.localservers.harness.SqlRunner;
 import io.tailrace.operations.DeadLetterFixture;
 import io.tailrace.operations.TableFixture;
 import io.tailrace.operations.deadletter.DeadLetter;

@@ -2,12 +2,12 @@ package io.tailrace.operations.replay;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.broker.client.ClientSettings;
-import io.tailrace.broker.client.KafkaClients;
-import io.tailrace.broker.client.KafkaHeaders;
-import io.tailrace.broker.store.LaneKey;
-import io.tailrace.broker.store.RawRecord;
-import io.tailrace.broker.store.RowState;
+import io.tailrace.kafka.client.ClientSettings;
+import io.tailrace.kafka.client.KafkaClients;
+import io.tailrace.kafka.client.KafkaHeaders;
+import io.tailrace.kafka.store.LaneKey;
+import io.tailrace.kafka.store.RawRecord;
+import io.tailrace.kafka.store.RowState;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;

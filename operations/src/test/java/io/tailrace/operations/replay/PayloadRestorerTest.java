@@ -3,7 +3,7 @@ package io.tailrace.operations.replay;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
-import io.tailrace.broker.client.KafkaHeaders;
+import io.tailrace.kafka.client.KafkaHeaders;
 import io.tailrace.contract.config.ConfigReader;
 import io.tailrace.contract.config.RedactConfig;
 import io.tailrace.contract.config.SourceConfig;

@@ -6,9 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import io.tailrace.broker.client.WriteBudget;
-import io.tailrace.broker.read.CompactedTopicReader;
-import io.tailrace.broker.topic.TopicProvisioner;
+import io.tailrace.kafka.client.WriteBudget;
+import io.tailrace.kafka.read.CompactedTopicReader;
+import io.tailrace.kafka.topic.TopicProvisioner;
 import io.tailrace.contract.Part;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.record.Bytes;

@@ -4,7 +4,7 @@ import static io.tailrace.operations.TableFixture.id;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
-import io.tailrace.broker.store.StoredRowPrefix;
+import io.tailrace.kafka.store.StoredRowPrefix;
 import io.tailrace.contract.config.ConfigReader;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;

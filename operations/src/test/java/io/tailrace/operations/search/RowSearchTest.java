@@ -2,7 +2,7 @@ package io.tailrace.operations.search;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.broker.client.KafkaHeaders;
+import io.tailrace.kafka.client.KafkaHeaders;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.config.RedactConfig;
 import io.tailrace.contract.config.Secret;

@@ -2,7 +2,7 @@ package io.tailrace.operations.status;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.broker.history.RowWatch;
+import io.tailrace.kafka.history.RowWatch;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.config.WebhookConfig;

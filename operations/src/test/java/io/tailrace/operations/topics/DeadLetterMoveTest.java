@@ -2,10 +2,10 @@ package io.tailrace.operations.topics;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.broker.client.AdminCalls;
-import io.tailrace.broker.client.KafkaHeaders;
-import io.tailrace.broker.deadletter.DeadLetterIds;
-import io.tailrace.broker.topic.KeyPartitions;
+import io.tailrace.kafka.client.AdminCalls;
+import io.tailrace.kafka.client.KafkaHeaders;
+import io.tailrace.kafka.deadletter.DeadLetterIds;
+import io.tailrace.kafka.topic.KeyPartitions;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;

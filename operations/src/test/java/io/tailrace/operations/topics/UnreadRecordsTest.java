@@ -3,10 +3,10 @@ package io.tailrace.operations.topics;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.tailrace.broker.client.KafkaHeaders;
-import io.tailrace.broker.client.WriteBudget;
-import io.tailrace.broker.offsets.OffsetMetadata;
-import io.tailrace.broker.topic.KeyPartitions;
+import io.tailrace.kafka.client.KafkaHeaders;
+import io.tailrace.kafka.client.WriteBudget;
+import io.tailrace.kafka.offsets.OffsetMetadata;
+import io.tailrace.kafka.topic.KeyPartitions;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;

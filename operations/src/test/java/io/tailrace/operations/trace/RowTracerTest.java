@@ -4,10 +4,10 @@ import static io.tailrace.operations.TableFixture.id;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import io.tailrace.broker.client.KafkaHeaders;
-import io.tailrace.broker.store.LaneKey;
-import io.tailrace.broker.store.RawRecord;
-import io.tailrace.broker.store.StoredRowPrefix;
+import io.tailrace.kafka.client.KafkaHeaders;
+import io.tailrace.kafka.store.LaneKey;
+import io.tailrace.kafka.store.RawRecord;
+import io.tailrace.kafka.store.StoredRowPrefix;
 import io.tailrace.contract.Part;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.config.RedactConfig;
@@ -25,7 +25,7 @@ import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Place;
 import io.tailrace.contract.retry.RetryPolicy;
 import io.tailrace.contract.route.OnDeadLetter;
-import io.tailrace.embedded.harness.Wait;
+import io.tailrace.localservers.harness.Wait;
 import io.tailrace.operations.DeadLetterFixture;
 import io.tailrace.operations.OperatorDatabase;
 import io.tailrace.operations.RowState;
@@ -93,7 +93,7 @@ class RowTracerTest {
         DeadLetterFixture kafka = new DeadLetterFixture(config);
         stack.createTopic("router-parked-changelog", 1);
         kafka.write(List.of(
-                waiting(1, new RowStatus(io.tailrace.broker.store.RowState.WAITING, 1, 5_000, 2, 0, null)),
+                waiting(1, new RowStatus(io.tailrace.kafka.store.RowState.WAITING, 1, 5_000, 2, 0, null)),
                 waiting(2, RowStatus.FRESH),
                 raw(3, "sales.order-placed", "k")));
         kafka.add("billing", id(3), "k", "inline", PAYLOAD);

@@ -3,9 +3,9 @@ package io.tailrace.operations.upkeep;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.tailrace.broker.client.KafkaClients;
-import io.tailrace.broker.offsets.FlowProgress;
-import io.tailrace.broker.offsets.OffsetMetadata;
+import io.tailrace.kafka.client.KafkaClients;
+import io.tailrace.kafka.offsets.FlowProgress;
+import io.tailrace.kafka.offsets.OffsetMetadata;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.operations.DeadLetterFixture;
 import io.tailrace.operations.TableFixture;

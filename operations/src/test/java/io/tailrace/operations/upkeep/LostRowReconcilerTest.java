@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import io.tailrace.broker.client.ClientSettings;
-import io.tailrace.broker.client.KafkaHeaders;
-import io.tailrace.broker.offsets.OffsetMetadata;
+import io.tailrace.kafka.client.ClientSettings;
+import io.tailrace.kafka.client.KafkaHeaders;
+import io.tailrace.kafka.offsets.OffsetMetadata;
 import io.tailrace.contract.config.RedactConfig;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;

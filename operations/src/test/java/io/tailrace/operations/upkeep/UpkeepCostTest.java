@@ -5,8 +5,8 @@ import static org.awaitility.Awaitility.await;
 
 import io.micrometer.core.instrument.Timer;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import io.tailrace.broker.client.ClientSettings;
-import io.tailrace.broker.topic.RecordedSubscriptions;
+import io.tailrace.kafka.client.ClientSettings;
+import io.tailrace.kafka.topic.RecordedSubscriptions;
 import io.tailrace.contract.StopSignal;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;

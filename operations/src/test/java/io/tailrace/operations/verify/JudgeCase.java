@@ -9,9 +9,9 @@ import static io.tailrace.operations.verify.Facts.STREAM;
 import static io.tailrace.operations.verify.Facts.UNTIL;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.broker.subscription.CatchUp;
-import io.tailrace.broker.subscription.Enrollment;
-import io.tailrace.broker.subscription.Enrollment.Span;
+import io.tailrace.kafka.subscription.CatchUp;
+import io.tailrace.kafka.subscription.Enrollment;
+import io.tailrace.kafka.subscription.Enrollment.Span;
 import io.tailrace.contract.config.ConfigReader;
 import io.tailrace.contract.config.RoutesConfig;
 import io.tailrace.contract.config.SubscriptionConfig;

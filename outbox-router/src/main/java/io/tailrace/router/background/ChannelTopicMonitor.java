@@ -1,12 +1,12 @@
 package io.tailrace.router.background;
 
-import io.tailrace.broker.client.KafkaErrors;
-import io.tailrace.broker.offsets.TopicLosses;
-import io.tailrace.broker.offsets.TopicLosses.Loss;
-import io.tailrace.broker.topic.TopicCatalog;
-import io.tailrace.broker.topic.TopicProvisioner;
-import io.tailrace.broker.topic.TopicSpec;
-import io.tailrace.broker.topic.TopicView;
+import io.tailrace.kafka.client.KafkaErrors;
+import io.tailrace.kafka.offsets.TopicLosses;
+import io.tailrace.kafka.offsets.TopicLosses.Loss;
+import io.tailrace.kafka.topic.TopicCatalog;
+import io.tailrace.kafka.topic.TopicProvisioner;
+import io.tailrace.kafka.topic.TopicSpec;
+import io.tailrace.kafka.topic.TopicView;
 import io.tailrace.contract.BackgroundLoop;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;

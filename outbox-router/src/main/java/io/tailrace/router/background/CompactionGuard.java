@@ -1,9 +1,9 @@
 package io.tailrace.router.background;
 
-import io.tailrace.broker.client.AdminCalls;
-import io.tailrace.broker.client.KafkaClients;
-import io.tailrace.broker.client.KafkaErrors;
-import io.tailrace.broker.topic.TopicSpec;
+import io.tailrace.kafka.client.AdminCalls;
+import io.tailrace.kafka.client.KafkaClients;
+import io.tailrace.kafka.client.KafkaErrors;
+import io.tailrace.kafka.topic.TopicSpec;
 import io.tailrace.contract.BackgroundLoop;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.record.Bytes;

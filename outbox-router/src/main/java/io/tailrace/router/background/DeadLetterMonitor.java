@@ -1,12 +1,12 @@
 package io.tailrace.router.background;
 
-import io.tailrace.broker.client.AdminCalls;
-import io.tailrace.broker.client.ClientSettings;
-import io.tailrace.broker.client.KafkaClients;
-import io.tailrace.broker.client.KafkaErrors;
-import io.tailrace.broker.client.KafkaTimeouts;
-import io.tailrace.broker.read.ConsumerPositions;
-import io.tailrace.broker.read.TopicScanner;
+import io.tailrace.kafka.client.AdminCalls;
+import io.tailrace.kafka.client.ClientSettings;
+import io.tailrace.kafka.client.KafkaClients;
+import io.tailrace.kafka.client.KafkaErrors;
+import io.tailrace.kafka.client.KafkaTimeouts;
+import io.tailrace.kafka.read.ConsumerPositions;
+import io.tailrace.kafka.read.TopicScanner;
 import io.tailrace.contract.BackgroundLoop;
 import io.tailrace.contract.Deadline;
 import io.tailrace.contract.config.KafkaConfig;

@@ -1,11 +1,11 @@
 package io.tailrace.router.background;
 
-import io.tailrace.broker.client.AdminCalls;
-import io.tailrace.broker.client.BackgroundTasks;
-import io.tailrace.broker.client.MarkerBugCheck;
-import io.tailrace.broker.topic.TopicCatalog;
-import io.tailrace.broker.topic.TopicSnapshot;
-import io.tailrace.broker.topic.TopicSpec;
+import io.tailrace.kafka.client.AdminCalls;
+import io.tailrace.kafka.client.BackgroundTasks;
+import io.tailrace.kafka.client.MarkerBugCheck;
+import io.tailrace.kafka.topic.TopicCatalog;
+import io.tailrace.kafka.topic.TopicSnapshot;
+import io.tailrace.kafka.topic.TopicSpec;
 import io.tailrace.contract.BackgroundLoop;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.router.topology.RouterTopology;

@@ -1,10 +1,10 @@
 package io.tailrace.router.background;
 
-import io.tailrace.broker.client.WriteBudget;
-import io.tailrace.broker.deadletter.DeadLetterIds;
-import io.tailrace.broker.deadletter.DeadLetterLog;
-import io.tailrace.broker.read.CompactedTopicReader;
-import io.tailrace.broker.read.CompactedTopicReader.LatestRecord;
+import io.tailrace.kafka.client.WriteBudget;
+import io.tailrace.kafka.deadletter.DeadLetterIds;
+import io.tailrace.kafka.deadletter.DeadLetterLog;
+import io.tailrace.kafka.read.CompactedTopicReader;
+import io.tailrace.kafka.read.CompactedTopicReader.LatestRecord;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.record.Bytes;
 import java.time.Duration;

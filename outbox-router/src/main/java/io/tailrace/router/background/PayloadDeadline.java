@@ -1,10 +1,10 @@
 package io.tailrace.router.background;
 
-import io.tailrace.broker.client.AdminCalls;
-import io.tailrace.broker.client.ClientSettings;
-import io.tailrace.broker.client.KafkaClients;
-import io.tailrace.broker.store.LaneKey;
-import io.tailrace.broker.topic.TopicSpec;
+import io.tailrace.kafka.client.AdminCalls;
+import io.tailrace.kafka.client.ClientSettings;
+import io.tailrace.kafka.client.KafkaClients;
+import io.tailrace.kafka.store.LaneKey;
+import io.tailrace.kafka.topic.TopicSpec;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Place;

@@ -1,13 +1,13 @@
 package io.tailrace.router.background;
 
-import io.tailrace.broker.client.AdminCalls;
-import io.tailrace.broker.client.BackgroundTasks;
-import io.tailrace.broker.client.ClientOnDemand;
-import io.tailrace.broker.client.KafkaHeaders;
-import io.tailrace.broker.offsets.GroupProgress;
-import io.tailrace.broker.offsets.PartitionBacklog;
-import io.tailrace.broker.read.ScanLimit;
-import io.tailrace.broker.read.TopicScanner;
+import io.tailrace.kafka.client.AdminCalls;
+import io.tailrace.kafka.client.BackgroundTasks;
+import io.tailrace.kafka.client.ClientOnDemand;
+import io.tailrace.kafka.client.KafkaHeaders;
+import io.tailrace.kafka.offsets.GroupProgress;
+import io.tailrace.kafka.offsets.PartitionBacklog;
+import io.tailrace.kafka.read.ScanLimit;
+import io.tailrace.kafka.read.TopicScanner;
 import io.tailrace.contract.BackgroundLoop;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.header.CommitTime;

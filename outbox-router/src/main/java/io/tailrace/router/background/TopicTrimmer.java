@@ -1,9 +1,9 @@
 package io.tailrace.router.background;
 
-import io.tailrace.broker.client.AdminCalls;
-import io.tailrace.broker.client.BackgroundTasks;
-import io.tailrace.broker.client.KafkaErrors;
-import io.tailrace.broker.offsets.GroupProgress;
+import io.tailrace.kafka.client.AdminCalls;
+import io.tailrace.kafka.client.BackgroundTasks;
+import io.tailrace.kafka.client.KafkaErrors;
+import io.tailrace.kafka.offsets.GroupProgress;
 import io.tailrace.contract.BackgroundLoop;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Namespace;

@@ -1,8 +1,8 @@
 package io.tailrace.router.background;
 
-import io.tailrace.broker.client.KafkaHeaders;
-import io.tailrace.broker.read.TopicScanner;
-import io.tailrace.broker.topic.OperationsTopic;
+import io.tailrace.kafka.client.KafkaHeaders;
+import io.tailrace.kafka.read.TopicScanner;
+import io.tailrace.kafka.topic.OperationsTopic;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.name.Topics;

@@ -6,7 +6,7 @@ import static io.tailrace.contract.header.HeaderName.PLACE;
 import static io.tailrace.contract.header.HeaderName.TURN;
 import static io.tailrace.contract.header.HeaderName.WAIT;
 
-import io.tailrace.broker.store.RawRecord;
+import io.tailrace.kafka.store.RawRecord;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.FailureStage;

@@ -1,10 +1,10 @@
 package io.tailrace.router.destination;
 
-import io.tailrace.broker.client.FailureKinds;
-import io.tailrace.broker.client.KafkaErrors;
-import io.tailrace.broker.topic.TopicProvisioner;
-import io.tailrace.broker.topic.TopicSpec;
-import io.tailrace.broker.topic.TopicView;
+import io.tailrace.kafka.client.FailureKinds;
+import io.tailrace.kafka.client.KafkaErrors;
+import io.tailrace.kafka.topic.TopicProvisioner;
+import io.tailrace.kafka.topic.TopicSpec;
+import io.tailrace.kafka.topic.TopicView;
 import io.tailrace.contract.BackgroundLoop;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.config.RoutesConfig;

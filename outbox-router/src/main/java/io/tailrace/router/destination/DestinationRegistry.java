@@ -1,9 +1,9 @@
 package io.tailrace.router.destination;
 
-import io.tailrace.broker.client.KafkaErrors;
-import io.tailrace.broker.topic.KeyPartitions;
-import io.tailrace.broker.topic.RecordedDestinations;
-import io.tailrace.broker.topic.RecordedDestinations.Destination;
+import io.tailrace.kafka.client.KafkaErrors;
+import io.tailrace.kafka.topic.KeyPartitions;
+import io.tailrace.kafka.topic.RecordedDestinations;
+import io.tailrace.kafka.topic.RecordedDestinations.Destination;
 import io.tailrace.contract.Daemons;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;

@@ -1,6 +1,6 @@
 package io.tailrace.router.destination;
 
-import io.tailrace.broker.client.Throttling;
+import io.tailrace.kafka.client.Throttling;
 import io.tailrace.router.metrics.RouterMetrics;
 import java.util.Map;
 import java.util.Optional;

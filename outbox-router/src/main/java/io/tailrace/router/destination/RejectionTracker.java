@@ -1,7 +1,7 @@
 package io.tailrace.router.destination;
 
-import io.tailrace.broker.client.FailureKinds;
-import io.tailrace.broker.client.KafkaHeaders;
+import io.tailrace.kafka.client.FailureKinds;
+import io.tailrace.kafka.client.KafkaHeaders;
 import io.tailrace.contract.failure.FailureKind;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;

@@ -1,6 +1,6 @@
 package io.tailrace.router.destination;
 
-import io.tailrace.broker.topic.TopicSchemaStore;
+import io.tailrace.kafka.topic.TopicSchemaStore;
 import io.tailrace.contract.BackgroundLoop;
 import io.tailrace.contract.config.ContractsConfig;
 import io.tailrace.contract.config.TailraceConfig;

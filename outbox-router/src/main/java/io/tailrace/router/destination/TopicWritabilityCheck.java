@@ -1,9 +1,9 @@
 package io.tailrace.router.destination;
 
-import io.tailrace.broker.client.AdminCalls;
-import io.tailrace.broker.client.KafkaErrors;
-import io.tailrace.broker.topic.TopicSnapshot;
-import io.tailrace.broker.topic.TopicView;
+import io.tailrace.kafka.client.AdminCalls;
+import io.tailrace.kafka.client.KafkaErrors;
+import io.tailrace.kafka.topic.TopicSnapshot;
+import io.tailrace.kafka.topic.TopicView;
 import io.tailrace.router.routing.DestinationStatus;
 import io.tailrace.router.routing.DestinationStatus.State;
 import java.util.ArrayList;

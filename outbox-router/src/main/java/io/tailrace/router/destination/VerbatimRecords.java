@@ -1,6 +1,6 @@
 package io.tailrace.router.destination;
 
-import io.tailrace.broker.client.KafkaHeaders;
+import io.tailrace.kafka.client.KafkaHeaders;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.header.VerbatimHeaders;
 import org.apache.kafka.clients.producer.ProducerRecord;

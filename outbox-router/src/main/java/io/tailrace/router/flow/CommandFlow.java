@@ -1,7 +1,7 @@
 package io.tailrace.router.flow;
 
-import io.tailrace.broker.store.RawRecord;
-import io.tailrace.broker.store.RowState;
+import io.tailrace.kafka.store.RawRecord;
+import io.tailrace.kafka.store.RowState;
 import io.tailrace.contract.header.CommitTime;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;

@@ -1,7 +1,7 @@
 package io.tailrace.router.flow;
 
-import io.tailrace.broker.store.LaneKey;
-import io.tailrace.broker.store.RawRecord;
+import io.tailrace.kafka.store.LaneKey;
+import io.tailrace.kafka.store.RawRecord;
 import io.tailrace.contract.header.Addresses;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.record.ControlAction;

@@ -1,7 +1,7 @@
 package io.tailrace.router.flow;
 
-import io.tailrace.broker.store.LaneKey;
-import io.tailrace.broker.store.RowState;
+import io.tailrace.kafka.store.LaneKey;
+import io.tailrace.kafka.store.RowState;
 import io.tailrace.contract.record.FailureStage;
 import io.tailrace.contract.record.Place;
 import io.tailrace.contract.record.Reason;

@@ -1,8 +1,8 @@
 package io.tailrace.router.flow;
 
-import io.tailrace.broker.store.LaneKey;
-import io.tailrace.broker.store.RawRecord;
-import io.tailrace.broker.store.RowState;
+import io.tailrace.kafka.store.LaneKey;
+import io.tailrace.kafka.store.RawRecord;
+import io.tailrace.kafka.store.RowState;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.name.Topics;

@@ -1,6 +1,6 @@
 package io.tailrace.router.flow;
 
-import io.tailrace.broker.store.RawRecord;
+import io.tailrace.kafka.store.RawRecord;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.ControlAction;

@@ -1,6 +1,6 @@
 package io.tailrace.router.flow;
 
-import io.tailrace.broker.history.RowWatch;
+import io.tailrace.kafka.history.RowWatch;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.router.metrics.RouterMetrics;
 import io.tailrace.router.routing.RoutingDecider;

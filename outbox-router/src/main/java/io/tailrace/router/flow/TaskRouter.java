@@ -1,6 +1,6 @@
 package io.tailrace.router.flow;
 
-import io.tailrace.broker.store.RawRecord;
+import io.tailrace.kafka.store.RawRecord;
 import io.tailrace.contract.SafeText;
 import io.tailrace.contract.header.CommitTime;
 import io.tailrace.contract.header.HeaderName;

@@ -1,7 +1,7 @@
 package io.tailrace.router.flow;
 
-import io.tailrace.broker.history.RowWatch;
-import io.tailrace.broker.store.RawRecord;
+import io.tailrace.kafka.history.RowWatch;
+import io.tailrace.kafka.store.RawRecord;
 import io.tailrace.contract.SafeText;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.name.Topics;

@@ -1,7 +1,7 @@
 package io.tailrace.router.lane;
 
-import io.tailrace.broker.store.LaneKey;
-import io.tailrace.broker.store.UnusableStateException;
+import io.tailrace.kafka.store.LaneKey;
+import io.tailrace.kafka.store.UnusableStateException;
 import io.tailrace.contract.record.Place;
 import java.util.NavigableMap;
 import java.util.Optional;

@@ -1,9 +1,9 @@
 package io.tailrace.router.lane;
 
-import io.tailrace.broker.store.ByteReader;
-import io.tailrace.broker.store.ByteWriter;
-import io.tailrace.broker.store.StoredRow;
-import io.tailrace.broker.store.StoredRowPrefix;
+import io.tailrace.kafka.store.ByteReader;
+import io.tailrace.kafka.store.ByteWriter;
+import io.tailrace.kafka.store.StoredRow;
+import io.tailrace.kafka.store.StoredRowPrefix;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Place;
 

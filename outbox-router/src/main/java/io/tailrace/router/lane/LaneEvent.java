@@ -1,6 +1,6 @@
 package io.tailrace.router.lane;
 
-import io.tailrace.broker.store.RawRecord;
+import io.tailrace.kafka.store.RawRecord;
 import io.tailrace.contract.record.Place;
 
 /**

@@ -1,7 +1,7 @@
 package io.tailrace.router.lane;
 
-import io.tailrace.broker.store.RawRecord;
-import io.tailrace.broker.store.RowState;
+import io.tailrace.kafka.store.RawRecord;
+import io.tailrace.kafka.store.RowState;
 import io.tailrace.contract.record.Place;
 
 /** A row queued for a blocked key, with its position in the queue, its retry status and its Kafka record. */

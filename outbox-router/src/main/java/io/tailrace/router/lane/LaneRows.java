@@ -1,6 +1,6 @@
 package io.tailrace.router.lane;
 
-import io.tailrace.broker.store.RowState;
+import io.tailrace.kafka.store.RowState;
 import io.tailrace.contract.record.Reason;
 import io.tailrace.router.lane.LaneEvent.Kind;
 import io.tailrace.router.lane.LaneStateMachine.Transition;

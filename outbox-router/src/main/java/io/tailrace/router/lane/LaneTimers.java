@@ -1,6 +1,6 @@
 package io.tailrace.router.lane;
 
-import io.tailrace.broker.store.LaneKey;
+import io.tailrace.kafka.store.LaneKey;
 
 /**
  * Schedules when each lane (a blocked key's queue of waiting rows) is next checked for due rows. A lane has at most one

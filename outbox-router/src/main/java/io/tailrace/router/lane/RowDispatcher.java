@@ -1,6 +1,6 @@
 package io.tailrace.router.lane;
 
-import io.tailrace.broker.store.LaneKey;
+import io.tailrace.kafka.store.LaneKey;
 import java.util.Optional;
 
 /** Delivers a waiting row that has become due: sends it to an executor that replies later, or attempts it at once. */

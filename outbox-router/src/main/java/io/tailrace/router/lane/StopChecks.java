@@ -1,7 +1,7 @@
 package io.tailrace.router.lane;
 
-import io.tailrace.broker.store.LaneKey;
-import io.tailrace.broker.store.RowState;
+import io.tailrace.kafka.store.LaneKey;
+import io.tailrace.kafka.store.RowState;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Bytes;
 import java.time.Duration;

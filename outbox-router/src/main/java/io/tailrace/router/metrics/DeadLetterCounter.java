@@ -1,8 +1,8 @@
 package io.tailrace.router.metrics;
 
-import io.tailrace.broker.client.KafkaHeaders;
-import io.tailrace.broker.deadletter.DeadLetterFold;
-import io.tailrace.broker.deadletter.DeadLetterIds;
+import io.tailrace.kafka.client.KafkaHeaders;
+import io.tailrace.kafka.deadletter.DeadLetterFold;
+import io.tailrace.kafka.deadletter.DeadLetterIds;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Reason;
 import org.apache.kafka.clients.consumer.ConsumerRecord;

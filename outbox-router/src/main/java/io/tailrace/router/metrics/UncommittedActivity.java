@@ -1,6 +1,6 @@
 package io.tailrace.router.metrics;
 
-import io.tailrace.broker.history.Activity;
+import io.tailrace.kafka.history.Activity;
 
 /**
  * Keeps a stream thread's counts out of the history until it commits. A router whose transactions keep aborting would

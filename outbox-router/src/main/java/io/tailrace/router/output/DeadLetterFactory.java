@@ -32,8 +32,8 @@ import static io.tailrace.contract.header.HeaderName.STREAMS_TOPIC;
 import static io.tailrace.contract.header.HeaderName.TURN;
 import static io.tailrace.contract.header.HeaderName.WAIT;
 
-import io.tailrace.broker.deadletter.DeadLetterIds;
-import io.tailrace.broker.store.RawRecord;
+import io.tailrace.kafka.deadletter.DeadLetterIds;
+import io.tailrace.kafka.store.RawRecord;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.header.WireSize;

@@ -10,7 +10,7 @@ import static io.tailrace.contract.header.HeaderName.SEQ;
 import static io.tailrace.contract.header.HeaderName.TURN;
 import static io.tailrace.contract.header.HeaderName.XID;
 
-import io.tailrace.broker.store.RawRecord;
+import io.tailrace.kafka.store.RawRecord;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.header.EncodedHeaders;
 import io.tailrace.contract.header.HeaderName;

@@ -16,7 +16,7 @@ import static io.tailrace.contract.header.HeaderName.STAGE;
 import static io.tailrace.contract.header.HeaderName.TURN;
 import static io.tailrace.contract.header.HeaderName.XID;
 
-import io.tailrace.broker.store.RawRecord;
+import io.tailrace.kafka.store.RawRecord;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.header.VerbatimHeaders;

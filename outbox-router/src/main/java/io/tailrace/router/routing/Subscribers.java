@@ -1,7 +1,7 @@
 package io.tailrace.router.routing;
 
-import io.tailrace.broker.subscription.Enrollment;
-import io.tailrace.broker.subscription.Enrollments;
+import io.tailrace.kafka.subscription.Enrollment;
+import io.tailrace.kafka.subscription.Enrollments;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.Addresses;

@@ -1,9 +1,9 @@
 package io.tailrace.router.state;
 
-import io.tailrace.broker.store.ByteReader;
-import io.tailrace.broker.store.ByteWriter;
-import io.tailrace.broker.store.LaneKey;
-import io.tailrace.broker.store.RawRecord;
+import io.tailrace.kafka.store.ByteReader;
+import io.tailrace.kafka.store.ByteWriter;
+import io.tailrace.kafka.store.LaneKey;
+import io.tailrace.kafka.store.RawRecord;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Place;
 import org.jspecify.annotations.Nullable;

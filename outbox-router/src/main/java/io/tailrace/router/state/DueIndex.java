@@ -1,8 +1,8 @@
 package io.tailrace.router.state;
 
-import io.tailrace.broker.store.ByteReader;
-import io.tailrace.broker.store.ByteWriter;
-import io.tailrace.broker.store.LaneKey;
+import io.tailrace.kafka.store.ByteReader;
+import io.tailrace.kafka.store.ByteWriter;
+import io.tailrace.kafka.store.LaneKey;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.router.lane.ByteStore;

@@ -1,6 +1,6 @@
 package io.tailrace.router.state;
 
-import io.tailrace.broker.store.ByteWriter;
+import io.tailrace.kafka.store.ByteWriter;
 import io.tailrace.router.lane.ByteStore;
 import java.util.HashMap;
 import java.util.Map;

@@ -1,7 +1,7 @@
 package io.tailrace.router.state;
 
-import io.tailrace.broker.store.ByteReader;
-import io.tailrace.broker.store.ByteWriter;
+import io.tailrace.kafka.store.ByteReader;
+import io.tailrace.kafka.store.ByteWriter;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.router.lane.ByteStore;
 import java.util.function.BiConsumer;

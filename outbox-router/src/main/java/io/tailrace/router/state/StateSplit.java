@@ -1,9 +1,9 @@
 package io.tailrace.router.state;
 
-import io.tailrace.broker.store.ByteReader;
-import io.tailrace.broker.store.LaneKey;
-import io.tailrace.broker.store.StoredRow;
-import io.tailrace.broker.topic.KeyPartitions;
+import io.tailrace.kafka.store.ByteReader;
+import io.tailrace.kafka.store.LaneKey;
+import io.tailrace.kafka.store.StoredRow;
+import io.tailrace.kafka.topic.KeyPartitions;
 import io.tailrace.contract.name.Namespace;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.router.lane.ByteStore;

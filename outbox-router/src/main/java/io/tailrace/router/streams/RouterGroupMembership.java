@@ -1,8 +1,8 @@
 package io.tailrace.router.streams;
 
-import io.tailrace.broker.client.AdminCalls;
-import io.tailrace.broker.client.KafkaClients;
-import io.tailrace.broker.offsets.RouterGroup;
+import io.tailrace.kafka.client.AdminCalls;
+import io.tailrace.kafka.client.KafkaClients;
+import io.tailrace.kafka.offsets.RouterGroup;
 import io.tailrace.contract.config.TailraceConfig;
 import java.util.List;
 import java.util.Set;

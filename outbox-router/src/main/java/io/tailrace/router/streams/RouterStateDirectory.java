@@ -1,8 +1,8 @@
 package io.tailrace.router.streams;
 
-import io.tailrace.broker.client.AdminCalls;
-import io.tailrace.broker.client.FailureKinds;
-import io.tailrace.broker.topic.TopicSpec;
+import io.tailrace.kafka.client.AdminCalls;
+import io.tailrace.kafka.client.FailureKinds;
+import io.tailrace.kafka.topic.TopicSpec;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;
 import java.io.IOException;

@@ -1,9 +1,9 @@
 package io.tailrace.router.streams;
 
-import io.tailrace.broker.client.AdminCalls;
-import io.tailrace.broker.client.BackgroundTasks;
-import io.tailrace.broker.offsets.CheckpointWriter;
-import io.tailrace.broker.offsets.OffsetCheckpoint;
+import io.tailrace.kafka.client.AdminCalls;
+import io.tailrace.kafka.client.BackgroundTasks;
+import io.tailrace.kafka.offsets.CheckpointWriter;
+import io.tailrace.kafka.offsets.OffsetCheckpoint;
 import io.tailrace.contract.BackgroundLoop;
 import io.tailrace.contract.Health.State;
 import io.tailrace.contract.config.TailraceConfig;

@@ -1,7 +1,7 @@
 package io.tailrace.router.streams;
 
-import io.tailrace.broker.client.KafkaPropertiesValidator;
-import io.tailrace.broker.client.PropertyProblem;
+import io.tailrace.kafka.client.KafkaPropertiesValidator;
+import io.tailrace.kafka.client.PropertyProblem;
 import io.tailrace.contract.config.KafkaConfig;
 import java.util.List;
 import org.apache.kafka.streams.StreamsConfig;

@@ -1,8 +1,8 @@
 package io.tailrace.router.streams;
 
-import io.tailrace.broker.client.ClientSettings;
-import io.tailrace.broker.client.KafkaTimeouts;
-import io.tailrace.broker.topic.TopicSpec;
+import io.tailrace.kafka.client.ClientSettings;
+import io.tailrace.kafka.client.KafkaTimeouts;
+import io.tailrace.kafka.topic.TopicSpec;
 import io.tailrace.contract.config.RouterConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.router.topology.CommitPacer;

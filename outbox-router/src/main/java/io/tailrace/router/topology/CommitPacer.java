@@ -1,8 +1,8 @@
 package io.tailrace.router.topology;
 
-import io.tailrace.broker.client.CommitPace;
-import io.tailrace.broker.client.PollLimit;
-import io.tailrace.broker.client.ProcessorLoad;
+import io.tailrace.kafka.client.CommitPace;
+import io.tailrace.kafka.client.PollLimit;
+import io.tailrace.kafka.client.ProcessorLoad;
 import io.tailrace.router.metrics.UncommittedActivity;
 import java.time.Duration;
 import java.util.Optional;

@@ -1,7 +1,7 @@
 package io.tailrace.router.topology;
 
-import io.tailrace.broker.client.FailureKinds;
-import io.tailrace.broker.store.UnusableStateException;
+import io.tailrace.kafka.client.FailureKinds;
+import io.tailrace.kafka.store.UnusableStateException;
 import org.apache.kafka.common.KafkaException;
 
 /** Distinguishes Kafka and state store failures from failures caused by a single row. */

@@ -1,7 +1,7 @@
 package io.tailrace.router.topology;
 
-import io.tailrace.broker.client.Throttling;
-import io.tailrace.broker.client.Throttling.Traffic;
+import io.tailrace.kafka.client.Throttling;
+import io.tailrace.kafka.client.Throttling.Traffic;
 import io.tailrace.contract.Deadline;
 import java.time.Duration;
 import java.util.Collection;

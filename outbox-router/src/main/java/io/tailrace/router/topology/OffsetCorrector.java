@@ -1,6 +1,6 @@
 package io.tailrace.router.topology;
 
-import io.tailrace.broker.offsets.RewoundOffsets;
+import io.tailrace.kafka.offsets.RewoundOffsets;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;

@@ -1,8 +1,8 @@
 package io.tailrace.router.topology;
 
-import io.tailrace.broker.client.Throttling;
-import io.tailrace.broker.client.Throttling.Traffic;
-import io.tailrace.broker.client.WriteBudget;
+import io.tailrace.kafka.client.Throttling;
+import io.tailrace.kafka.client.Throttling.Traffic;
+import io.tailrace.kafka.client.WriteBudget;
 import java.lang.reflect.Field;
 import java.util.concurrent.TimeUnit;
 import java.util.function.DoubleSupplier;

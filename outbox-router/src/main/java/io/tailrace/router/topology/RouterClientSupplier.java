@@ -1,12 +1,12 @@
 package io.tailrace.router.topology;
 
-import io.tailrace.broker.client.ByteProducer;
-import io.tailrace.broker.client.KafkaClients;
-import io.tailrace.broker.client.Throttling;
-import io.tailrace.broker.client.Throttling.Traffic;
-import io.tailrace.broker.offsets.OffsetJournal;
-import io.tailrace.broker.topic.KeyPartitions;
-import io.tailrace.broker.topic.StreamsAdmin;
+import io.tailrace.kafka.client.ByteProducer;
+import io.tailrace.kafka.client.KafkaClients;
+import io.tailrace.kafka.client.Throttling;
+import io.tailrace.kafka.client.Throttling.Traffic;
+import io.tailrace.kafka.offsets.OffsetJournal;
+import io.tailrace.kafka.topic.KeyPartitions;
+import io.tailrace.kafka.topic.StreamsAdmin;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.router.destination.DestinationRegistry;
 import io.tailrace.router.destination.IntakeGate;

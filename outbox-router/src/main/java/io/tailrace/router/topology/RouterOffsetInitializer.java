@@ -1,12 +1,12 @@
 package io.tailrace.router.topology;
 
-import io.tailrace.broker.client.FailureKinds;
-import io.tailrace.broker.client.MetadataLag;
-import io.tailrace.broker.offsets.GroupOffsetInitializer;
-import io.tailrace.broker.offsets.OffsetJournal;
-import io.tailrace.broker.offsets.RewoundOffsets;
-import io.tailrace.broker.offsets.TopicLosses;
-import io.tailrace.broker.topic.PartitionCountCheck;
+import io.tailrace.kafka.client.FailureKinds;
+import io.tailrace.kafka.client.MetadataLag;
+import io.tailrace.kafka.offsets.GroupOffsetInitializer;
+import io.tailrace.kafka.offsets.OffsetJournal;
+import io.tailrace.kafka.offsets.RewoundOffsets;
+import io.tailrace.kafka.offsets.TopicLosses;
+import io.tailrace.kafka.topic.PartitionCountCheck;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;

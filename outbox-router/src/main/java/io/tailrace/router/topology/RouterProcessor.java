@@ -1,7 +1,7 @@
 package io.tailrace.router.topology;
 
-import io.tailrace.broker.client.KafkaHeaders;
-import io.tailrace.broker.store.RawRecord;
+import io.tailrace.kafka.client.KafkaHeaders;
+import io.tailrace.kafka.store.RawRecord;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.router.flow.RouterContext;
 import io.tailrace.router.flow.TaskRouter;

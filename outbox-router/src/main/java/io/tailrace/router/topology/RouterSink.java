@@ -1,6 +1,6 @@
 package io.tailrace.router.topology;
 
-import io.tailrace.broker.client.KafkaHeaders;
+import io.tailrace.kafka.client.KafkaHeaders;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.router.output.OutgoingRecord;
 import java.time.InstantSource;

@@ -1,6 +1,6 @@
 package io.tailrace.router.topology;
 
-import io.tailrace.broker.topic.TopicSpec;
+import io.tailrace.kafka.topic.TopicSpec;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.config.TopicsConfig;
 import io.tailrace.contract.name.Topics;

@@ -1,7 +1,7 @@
 package io.tailrace.router.topology;
 
-import io.tailrace.broker.client.FailureKinds;
-import io.tailrace.broker.client.KafkaErrors;
+import io.tailrace.kafka.client.FailureKinds;
+import io.tailrace.kafka.client.KafkaErrors;
 import io.tailrace.contract.Health.State;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.StopSignal;

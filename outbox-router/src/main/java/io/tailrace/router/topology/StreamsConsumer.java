@@ -1,6 +1,6 @@
 package io.tailrace.router.topology;
 
-import io.tailrace.broker.client.RestingConsumer;
+import io.tailrace.kafka.client.RestingConsumer;
 import io.tailrace.contract.Deadline;
 import java.time.Duration;
 import java.util.Collection;

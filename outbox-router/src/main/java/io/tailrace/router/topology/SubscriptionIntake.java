@@ -1,6 +1,6 @@
 package io.tailrace.router.topology;
 
-import io.tailrace.broker.client.KafkaErrors;
+import io.tailrace.kafka.client.KafkaErrors;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.router.destination.ChannelStates;

@@ -2,10 +2,10 @@ package io.tailrace.router.background;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.broker.client.KafkaClients;
-import io.tailrace.broker.client.KafkaHeaders;
-import io.tailrace.broker.offsets.GroupOffsetInitializer;
-import io.tailrace.broker.topic.OperationsTopic;
+import io.tailrace.kafka.client.KafkaClients;
+import io.tailrace.kafka.client.KafkaHeaders;
+import io.tailrace.kafka.offsets.GroupOffsetInitializer;
+import io.tailrace.kafka.topic.OperationsTopic;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.config.RoutesConfig;
 import io.tailrace.contract.config.TailraceConfig;

@@ -2,7 +2,7 @@ package io.tailrace.router.decode;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.broker.store.RawRecord;
+import io.tailrace.kafka.store.RawRecord;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.Bytes;

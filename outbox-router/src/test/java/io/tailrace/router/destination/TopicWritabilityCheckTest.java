@@ -3,8 +3,8 @@ package io.tailrace.router.destination;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.tailrace.broker.client.AdminCalls;
-import io.tailrace.broker.topic.TopicView;
+import io.tailrace.kafka.client.AdminCalls;
+import io.tailrace.kafka.topic.TopicView;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.router.routing.DestinationStatus;
 import io.tailrace.testkit.RealParts;

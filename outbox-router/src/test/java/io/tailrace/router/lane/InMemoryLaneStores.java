@@ -1,7 +1,7 @@
 package io.tailrace.router.lane;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import io.tailrace.broker.store.LaneKey;
+import io.tailrace.kafka.store.LaneKey;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Place;
 import io.tailrace.router.decode.InputLimits;

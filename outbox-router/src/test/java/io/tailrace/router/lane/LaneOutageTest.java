@@ -2,8 +2,8 @@ package io.tailrace.router.lane;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.broker.store.LaneKey;
-import io.tailrace.broker.store.RawRecord;
+import io.tailrace.kafka.store.LaneKey;
+import io.tailrace.kafka.store.RawRecord;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.Place;
 import io.tailrace.router.lane.LaneEvent.Kind;

@@ -3,12 +3,12 @@ package io.tailrace.router.lane;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.tailrace.broker.store.ByteReader;
-import io.tailrace.broker.store.ByteWriter;
-import io.tailrace.broker.store.LaneKey;
-import io.tailrace.broker.store.RawRecord;
-import io.tailrace.broker.store.RowState;
-import io.tailrace.broker.store.StoredRowPrefix;
+import io.tailrace.kafka.store.ByteReader;
+import io.tailrace.kafka.store.ByteWriter;
+import io.tailrace.kafka.store.LaneKey;
+import io.tailrace.kafka.store.RawRecord;
+import io.tailrace.kafka.store.RowState;
+import io.tailrace.kafka.store.StoredRowPrefix;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.Bytes;

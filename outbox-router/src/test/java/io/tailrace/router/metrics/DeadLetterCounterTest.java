@@ -3,9 +3,9 @@ package io.tailrace.router.metrics;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import io.tailrace.broker.client.KafkaHeaders;
-import io.tailrace.broker.deadletter.DeadLetterIds;
-import io.tailrace.broker.deadletter.DeadLetterLog;
+import io.tailrace.kafka.client.KafkaHeaders;
+import io.tailrace.kafka.deadletter.DeadLetterIds;
+import io.tailrace.kafka.deadletter.DeadLetterLog;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.name.Topics;

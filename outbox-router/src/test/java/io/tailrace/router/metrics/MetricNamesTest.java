@@ -3,7 +3,7 @@ package io.tailrace.router.metrics;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import io.tailrace.broker.offsets.TopicLosses;
+import io.tailrace.kafka.offsets.TopicLosses;
 import io.tailrace.contract.config.RoutesConfig;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.record.Bytes;

@@ -2,7 +2,7 @@ package io.tailrace.router.state;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.broker.store.LaneKey;
+import io.tailrace.kafka.store.LaneKey;
 import io.tailrace.contract.record.Place;
 import io.tailrace.router.lane.MemoryStore;
 import java.util.List;

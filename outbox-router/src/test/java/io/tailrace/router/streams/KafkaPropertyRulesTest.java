@@ -2,8 +2,8 @@ package io.tailrace.router.streams;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.broker.client.KafkaPropertiesValidator;
-import io.tailrace.broker.client.KafkaPropertyRules;
+import io.tailrace.kafka.client.KafkaPropertiesValidator;
+import io.tailrace.kafka.client.KafkaPropertyRules;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.config.RoutesConfig;
 import io.tailrace.contract.config.TailraceConfig;

@@ -3,8 +3,8 @@ package io.tailrace.router.topology;
 import static io.tailrace.router.topology.RouterTestDriver.START;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.broker.subscription.Enrollment;
-import io.tailrace.broker.subscription.Enrollments;
+import io.tailrace.kafka.subscription.Enrollment;
+import io.tailrace.kafka.subscription.Enrollments;
 import io.tailrace.contract.config.RoutesConfig;
 import io.tailrace.contract.header.Addresses;
 import io.tailrace.contract.header.HeaderName;

@@ -2,7 +2,7 @@ package io.tailrace.router.topology;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.broker.store.UnusableStateException;
+import io.tailrace.kafka.store.UnusableStateException;
 import java.io.IOException;
 import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.streams.errors.StreamsException;

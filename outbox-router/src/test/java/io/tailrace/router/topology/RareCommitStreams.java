@@ -1,7 +1,7 @@
 package io.tailrace.router.topology;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import io.tailrace.broker.client.Throttling;
+import io.tailrace.kafka.client.Throttling;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.router.destination.DestinationRegistry;
 import io.tailrace.router.destination.IntakeGate;

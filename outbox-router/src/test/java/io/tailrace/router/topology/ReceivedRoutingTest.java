@@ -8,8 +8,8 @@ import static io.tailrace.contract.header.HeaderName.REASON;
 import static io.tailrace.contract.header.HeaderName.REPLAY_ID;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.broker.subscription.Enrollment;
-import io.tailrace.broker.subscription.Enrollments;
+import io.tailrace.kafka.subscription.Enrollment;
+import io.tailrace.kafka.subscription.Enrollments;
 import io.tailrace.contract.config.RedactConfig;
 import io.tailrace.contract.config.RoutesConfig;
 import io.tailrace.contract.config.RoutesConfig.Default;

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import io.tailrace.broker.store.RawRecord;
-import io.tailrace.broker.store.UnusableStateException;
+import io.tailrace.kafka.store.RawRecord;
+import io.tailrace.kafka.store.UnusableStateException;
 import io.tailrace.contract.config.RoutesConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;

@@ -1,7 +1,7 @@
 package io.tailrace.router.topology;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import io.tailrace.broker.client.KafkaHeaders;
+import io.tailrace.kafka.client.KafkaHeaders;
 import io.tailrace.contract.config.RedactConfig;
 import io.tailrace.contract.config.RoutesConfig;
 import io.tailrace.contract.config.SubscriptionConfig;

@@ -2,7 +2,7 @@ package io.tailrace.router.topology;
 
 import static org.awaitility.Awaitility.await;
 
-import io.tailrace.broker.client.ClientSettings;
+import io.tailrace.kafka.client.ClientSettings;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;

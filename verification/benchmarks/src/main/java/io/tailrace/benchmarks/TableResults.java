@@ -3,7 +3,7 @@ package io.tailrace.benchmarks;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import io.tailrace.benchmarks.harness.Figure;
 import io.tailrace.benchmarks.harness.Turn;
-import io.tailrace.embedded.harness.Statistics;
+import io.tailrace.localservers.harness.Statistics;
 import java.math.BigDecimal;
 import java.math.RoundingMode;
 import java.util.ArrayList;

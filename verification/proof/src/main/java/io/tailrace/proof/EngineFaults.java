@@ -1,7 +1,7 @@
 package io.tailrace.proof;
 
 import io.tailrace.contract.Health;
-import io.tailrace.embedded.harness.Wait;
+import io.tailrace.localservers.harness.Wait;
 import io.tailrace.proof.child.ChildSettings;
 import io.tailrace.proof.child.EngineMain;
 import io.tailrace.proof.child.ParentChannel;

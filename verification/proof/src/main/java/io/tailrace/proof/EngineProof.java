@@ -1,7 +1,7 @@
 package io.tailrace.proof;
 
 import io.tailrace.contract.name.Topics;
-import io.tailrace.embedded.harness.TopicScan;
+import io.tailrace.localservers.harness.TopicScan;
 import io.tailrace.operations.verify.VerifyReport;
 import io.tailrace.proof.capture.CaptureAudit;
 import io.tailrace.proof.capture.CaptureCounts;

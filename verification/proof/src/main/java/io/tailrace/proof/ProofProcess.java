@@ -1,6 +1,6 @@
 package io.tailrace.proof;
 
-import io.tailrace.embedded.harness.JavaProcess;
+import io.tailrace.localservers.harness.JavaProcess;
 import io.tailrace.engine.CdcEngine;
 import io.tailrace.proof.child.ParentChannel;
 import java.nio.file.Path;

@@ -1,6 +1,6 @@
 package io.tailrace.testkit;
 
-import io.tailrace.embedded.harness.BrokerJvm;
+import io.tailrace.localservers.harness.BrokerJvm;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;

@@ -1,6 +1,6 @@
 package io.tailrace.testkit;
 
-import io.tailrace.embedded.harness.JavaProcess;
+import io.tailrace.localservers.harness.JavaProcess;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
 import java.time.Duration;

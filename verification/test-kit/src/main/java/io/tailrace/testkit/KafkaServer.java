@@ -1,6 +1,6 @@
 package io.tailrace.testkit;
 
-import io.tailrace.embedded.EmbeddedBroker;
+import io.tailrace.localservers.EmbeddedBroker;
 import java.time.Duration;
 import org.junit.jupiter.api.Assumptions;
 import org.testcontainers.kafka.KafkaContainer;

@@ -1,7 +1,7 @@
 package io.tailrace.testkit;
 
-import io.tailrace.embedded.EmbeddedBroker;
-import io.tailrace.embedded.LocalPorts;
+import io.tailrace.localservers.EmbeddedBroker;
+import io.tailrace.localservers.LocalPorts;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

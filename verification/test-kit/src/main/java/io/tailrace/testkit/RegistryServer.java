@@ -1,8 +1,8 @@
 package io.tailrace.testkit;
 
-import io.tailrace.embedded.Directories;
-import io.tailrace.embedded.LocalPorts;
-import io.tailrace.embedded.harness.JavaProcess;
+import io.tailrace.localservers.Directories;
+import io.tailrace.localservers.LocalPorts;
+import io.tailrace.localservers.harness.JavaProcess;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;

@@ -1,6 +1,6 @@
 package io.tailrace.testkit;
 
-import io.tailrace.embedded.EmbeddedPostgres;
+import io.tailrace.localservers.EmbeddedPostgres;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;

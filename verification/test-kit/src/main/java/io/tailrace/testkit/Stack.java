@@ -1,8 +1,8 @@
 package io.tailrace.testkit;
 
-import io.tailrace.embedded.EmbeddedPostgres;
-import io.tailrace.embedded.harness.SqlRunner;
-import io.tailrace.embedded.harness.Wait;
+import io.tailrace.localservers.EmbeddedPostgres;
+import io.tailrace.localservers.harness.SqlRunner;
+import io.tailrace.localservers.harness.Wait;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;

@@ -1,6 +1,6 @@
 package io.tailrace.testkit;
 
-import io.tailrace.embedded.LocalPorts;
+import io.tailrace.localservers.LocalPorts;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;

@@ -1,6 +1,6 @@
 package io.tailrace.testkit;
 
-import io.tailrace.embedded.harness.TopicScan;
+import io.tailrace.localservers.harness.TopicScan;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -3,7 +3,7 @@ package io.tailrace.testkit;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.tailrace.embedded.harness.SqlRunner;
+import io.tailrace.localservers.harness.SqlRunner;
 import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
 import java.time.Duration;

@@ -1,9 +1,9 @@
 package io.tailrace.cli.verbs.db;
 
-import io.tailrace.broker.read.NewestPosition;
-import io.tailrace.broker.topic.OperationsTopic;
-import io.tailrace.broker.topic.RecordedDestinations;
-import io.tailrace.broker.topic.TopicDefaults;
+import io.tailrace.kafka.read.NewestPosition;
+import io.tailrace.kafka.topic.OperationsTopic;
+import io.tailrace.kafka.topic.RecordedDestinations;
+import io.tailrace.kafka.topic.TopicDefaults;
 import io.tailrace.cli.verbs.OperatorOptions;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;

@@ -1,6 +1,6 @@
 package io.tailrace.cli.verbs.db;
 
-import io.tailrace.broker.topic.TopicDefaults;
+import io.tailrace.kafka.topic.TopicDefaults;
 import io.tailrace.cli.movein.MovedTableAdmin;
 import io.tailrace.cli.options.ConfigOption;
 import io.tailrace.cli.options.MultiSourceOption;

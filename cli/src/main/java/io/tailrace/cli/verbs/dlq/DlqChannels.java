@@ -1,6 +1,6 @@
 package io.tailrace.cli.verbs.dlq;
 
-import io.tailrace.broker.client.KafkaErrors;
+import io.tailrace.kafka.client.KafkaErrors;
 import io.tailrace.cli.output.ExitCodes;
 import io.tailrace.cli.output.ProgramName;
 import io.tailrace.contract.SafeText;

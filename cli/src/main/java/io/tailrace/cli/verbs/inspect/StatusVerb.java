@@ -1,10 +1,10 @@
 package io.tailrace.cli.verbs.inspect;
 
-import io.tailrace.broker.client.ClientSettings;
-import io.tailrace.broker.client.ReplicationCheck;
-import io.tailrace.broker.client.ReplicationCheck.TooFewBrokers;
-import io.tailrace.broker.client.SharedKafka;
-import io.tailrace.broker.topic.TopicDefaults;
+import io.tailrace.kafka.client.ClientSettings;
+import io.tailrace.kafka.client.ReplicationCheck;
+import io.tailrace.kafka.client.ReplicationCheck.TooFewBrokers;
+import io.tailrace.kafka.client.SharedKafka;
+import io.tailrace.kafka.topic.TopicDefaults;
 import io.tailrace.cli.options.MultiSourceOption;
 import io.tailrace.cli.options.ServerProbe;
 import io.tailrace.cli.options.WatchOption;

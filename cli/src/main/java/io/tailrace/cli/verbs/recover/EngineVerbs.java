@@ -1,8 +1,8 @@
 package io.tailrace.cli.verbs.recover;
 
-import io.tailrace.broker.client.ReplicationCheck;
-import io.tailrace.broker.client.ReplicationCheck.TooFewBrokers;
-import io.tailrace.broker.topic.TopicDefaults;
+import io.tailrace.kafka.client.ReplicationCheck;
+import io.tailrace.kafka.client.ReplicationCheck.TooFewBrokers;
+import io.tailrace.kafka.topic.TopicDefaults;
 import io.tailrace.cli.options.ServerProbe;
 import io.tailrace.cli.output.ExitCodes;
 import io.tailrace.cli.output.ProgramName;

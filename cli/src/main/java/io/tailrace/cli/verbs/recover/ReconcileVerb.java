@@ -1,6 +1,6 @@
 package io.tailrace.cli.verbs.recover;
 
-import io.tailrace.broker.offsets.TopicLosses;
+import io.tailrace.kafka.offsets.TopicLosses;
 import io.tailrace.cli.options.NameConverter;
 import io.tailrace.cli.options.ServerProbe;
 import io.tailrace.cli.output.ExitCodes;

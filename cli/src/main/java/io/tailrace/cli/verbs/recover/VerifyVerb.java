@@ -1,7 +1,7 @@
 package io.tailrace.cli.verbs.recover;
 
-import io.tailrace.broker.client.KafkaErrors;
-import io.tailrace.broker.topic.RecordedRules;
+import io.tailrace.kafka.client.KafkaErrors;
+import io.tailrace.kafka.topic.RecordedRules;
 import io.tailrace.cli.options.MultiSourceOption;
 import io.tailrace.cli.options.ServerProbe;
 import io.tailrace.cli.output.ExitCodes;

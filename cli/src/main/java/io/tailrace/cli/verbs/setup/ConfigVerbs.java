@@ -1,9 +1,9 @@
 package io.tailrace.cli.verbs.setup;
 
-import io.tailrace.broker.client.ClusterCheck;
-import io.tailrace.broker.client.KafkaPropertiesValidator;
-import io.tailrace.broker.client.ReplicationCheck;
-import io.tailrace.broker.client.ReplicationCheck.TooFewBrokers;
+import io.tailrace.kafka.client.ClusterCheck;
+import io.tailrace.kafka.client.KafkaPropertiesValidator;
+import io.tailrace.kafka.client.ReplicationCheck;
+import io.tailrace.kafka.client.ReplicationCheck.TooFewBrokers;
 import io.tailrace.cli.options.ConfigOption;
 import io.tailrace.cli.output.ExitCodes;
 import io.tailrace.cli.output.ResultPrinter.OutputRow;

@@ -1,9 +1,9 @@
 package io.tailrace.cli.verbs.setup;
 
-import io.tailrace.broker.client.KafkaClients;
-import io.tailrace.broker.client.Shared;
-import io.tailrace.broker.client.SharedKafka;
-import io.tailrace.broker.topic.TopicDefaults;
+import io.tailrace.kafka.client.KafkaClients;
+import io.tailrace.kafka.client.Shared;
+import io.tailrace.kafka.client.SharedKafka;
+import io.tailrace.kafka.topic.TopicDefaults;
 import io.tailrace.cli.options.ConfigOption;
 import io.tailrace.cli.options.ServerProbe;
 import io.tailrace.cli.output.ExitCodes;

@@ -1,7 +1,7 @@
 package io.tailrace.cli.verbs.setup;
 
-import io.tailrace.broker.client.KafkaHeaders;
-import io.tailrace.broker.read.TopicTail;
+import io.tailrace.kafka.client.KafkaHeaders;
+import io.tailrace.kafka.read.TopicTail;
 import io.tailrace.cli.options.ConfigOption;
 import io.tailrace.cli.options.ServerProbe;
 import io.tailrace.cli.output.ExitCodes;

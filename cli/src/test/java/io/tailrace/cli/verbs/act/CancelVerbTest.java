@@ -6,7 +6,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.tailrace.cli.CliRunner;
 import io.tailrace.cli.CliRunner.CliResult;
-import io.tailrace.embedded.harness.ConfigTree;
+import io.tailrace.localservers.harness.ConfigTree;
 import io.tailrace.schema.SchemaUpdate;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;

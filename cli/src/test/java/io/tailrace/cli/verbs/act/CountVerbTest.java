@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.tailrace.cli.CliRunner;
-import io.tailrace.embedded.harness.ConfigTree;
+import io.tailrace.localservers.harness.ConfigTree;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import java.nio.file.Path;

@@ -7,7 +7,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.tailrace.cli.CliRunner;
 import io.tailrace.cli.runtime.RunningConsole;
-import io.tailrace.embedded.harness.ConfigTree;
+import io.tailrace.localservers.harness.ConfigTree;
 import io.tailrace.operations.RowState;
 import io.tailrace.runtime.config.ConfigFile;
 import io.tailrace.testkit.ConsoleBrowser;

@@ -3,11 +3,11 @@ package io.tailrace.cli.verbs.inspect;
 import static io.tailrace.cli.CliRunner.tailrace;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.broker.client.ClientSettings;
-import io.tailrace.broker.client.KafkaClients;
-import io.tailrace.broker.client.KafkaHeaders;
-import io.tailrace.broker.topic.TopicCatalog;
-import io.tailrace.broker.topic.TopicProvisioner;
+import io.tailrace.kafka.client.ClientSettings;
+import io.tailrace.kafka.client.KafkaClients;
+import io.tailrace.kafka.client.KafkaHeaders;
+import io.tailrace.kafka.topic.TopicCatalog;
+import io.tailrace.kafka.topic.TopicProvisioner;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;

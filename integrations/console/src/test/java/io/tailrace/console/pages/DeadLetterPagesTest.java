@@ -12,7 +12,7 @@ import io.tailrace.contract.config.ConfigReader;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.record.Bytes;
-import io.tailrace.embedded.harness.ConfigTree;
+import io.tailrace.localservers.harness.ConfigTree;
 import io.tailrace.operations.replay.job.ReplaySelection;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;

@@ -9,7 +9,7 @@ import io.tailrace.console.web.Request;
 import io.tailrace.contract.config.ConfigReader;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.TableNames;
-import io.tailrace.embedded.harness.ConfigTree;
+import io.tailrace.localservers.harness.ConfigTree;
 import io.tailrace.schema.Ownership;
 import io.tailrace.schema.Schema;
 import io.tailrace.schema.Scope;

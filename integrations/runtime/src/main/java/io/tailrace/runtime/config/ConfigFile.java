@@ -1,6 +1,6 @@
 package io.tailrace.runtime.config;
 
-import io.tailrace.broker.client.ReloadingCredentials;
+import io.tailrace.kafka.client.ReloadingCredentials;
 import io.tailrace.contract.config.ConfigReader;
 import io.tailrace.contract.config.Origin;
 import io.tailrace.contract.config.Surroundings;

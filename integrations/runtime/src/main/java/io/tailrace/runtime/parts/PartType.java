@@ -3,7 +3,7 @@ package io.tailrace.runtime.parts;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.MeterRegistry;
-import io.tailrace.broker.topic.FittedPart;
+import io.tailrace.kafka.topic.FittedPart;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.Part;
 import io.tailrace.contract.config.TailraceConfig;

@@ -1,8 +1,8 @@
 package io.tailrace.runtime.parts;
 
-import io.tailrace.broker.client.Shared;
-import io.tailrace.broker.client.SharedKafka;
-import io.tailrace.broker.topic.PipelineTopics;
+import io.tailrace.kafka.client.Shared;
+import io.tailrace.kafka.client.SharedKafka;
+import io.tailrace.kafka.topic.PipelineTopics;
 import io.tailrace.contract.Daemons;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.Part;

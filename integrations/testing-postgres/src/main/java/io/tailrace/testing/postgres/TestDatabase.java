@@ -1,7 +1,7 @@
 package io.tailrace.testing.postgres;
 
 import io.tailrace.contract.name.TableNames;
-import io.tailrace.embedded.EmbeddedPostgres;
+import io.tailrace.localservers.EmbeddedPostgres;
 import io.tailrace.schema.SchemaUpdate;
 import io.tailrace.testing.TailraceTesting;
 import java.sql.Connection;

@@ -2,8 +2,8 @@ package io.tailrace.testing.postgres;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.embedded.harness.JavaProcess;
-import io.tailrace.embedded.harness.Wait;
+import io.tailrace.localservers.harness.JavaProcess;
+import io.tailrace.localservers.harness.Wait;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

@@ -1,14 +1,14 @@
 package io.tailrace.operations.replay.job;
 
-import io.tailrace.broker.client.AdminCalls;
-import io.tailrace.broker.client.KafkaClients;
-import io.tailrace.broker.client.KafkaHeaders;
-import io.tailrace.broker.offsets.GroupProgress;
-import io.tailrace.broker.read.ScanLimit;
-import io.tailrace.broker.read.TopicFollower;
-import io.tailrace.broker.read.TopicScanner;
-import io.tailrace.broker.store.LaneKey;
-import io.tailrace.broker.store.StoredRowPrefix;
+import io.tailrace.kafka.client.AdminCalls;
+import io.tailrace.kafka.client.KafkaClients;
+import io.tailrace.kafka.client.KafkaHeaders;
+import io.tailrace.kafka.offsets.GroupProgress;
+import io.tailrace.kafka.read.ScanLimit;
+import io.tailrace.kafka.read.TopicFollower;
+import io.tailrace.kafka.read.TopicScanner;
+import io.tailrace.kafka.store.LaneKey;
+import io.tailrace.kafka.store.StoredRowPrefix;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;

@@ -1,6 +1,6 @@
 package io.tailrace.operations.replay.job;
 
-import io.tailrace.broker.client.BackgroundTasks;
+import io.tailrace.kafka.client.BackgroundTasks;
 import io.tailrace.contract.BackgroundLoop;
 import io.tailrace.contract.Daemons;
 import io.tailrace.contract.config.TailraceConfig;

@@ -1,8 +1,8 @@
 package io.tailrace.operations.replay.job;
 
-import io.tailrace.broker.deadletter.DeadLetterIds;
-import io.tailrace.broker.store.ByteReader;
-import io.tailrace.broker.store.ByteWriter;
+import io.tailrace.kafka.deadletter.DeadLetterIds;
+import io.tailrace.kafka.store.ByteReader;
+import io.tailrace.kafka.store.ByteWriter;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.operations.TimeText;
 import io.tailrace.operations.TimeWindow;

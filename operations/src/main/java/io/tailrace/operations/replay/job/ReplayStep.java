@@ -1,6 +1,6 @@
 package io.tailrace.operations.replay.job;
 
-import io.tailrace.broker.store.LaneKey;
+import io.tailrace.kafka.store.LaneKey;
 import io.tailrace.operations.deadletter.DeadLetter;
 import io.tailrace.operations.deadletter.PageCursor;
 import io.tailrace.operations.replay.DeadLetterRows.Row;

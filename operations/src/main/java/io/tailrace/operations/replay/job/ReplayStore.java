@@ -1,10 +1,10 @@
 package io.tailrace.operations.replay.job;
 
-import io.tailrace.broker.client.AdminCalls;
-import io.tailrace.broker.client.ClientSettings;
-import io.tailrace.broker.client.KafkaClients;
-import io.tailrace.broker.read.TopicFollower;
-import io.tailrace.broker.store.ByteReader;
+import io.tailrace.kafka.client.AdminCalls;
+import io.tailrace.kafka.client.ClientSettings;
+import io.tailrace.kafka.client.KafkaClients;
+import io.tailrace.kafka.read.TopicFollower;
+import io.tailrace.kafka.store.ByteReader;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.OperationsKey;
 import io.tailrace.contract.record.Bytes;

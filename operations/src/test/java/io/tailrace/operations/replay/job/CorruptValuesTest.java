@@ -3,8 +3,8 @@ package io.tailrace.operations.replay.job;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.tailrace.broker.store.ByteWriter;
-import io.tailrace.broker.store.StoredRowPrefix;
+import io.tailrace.kafka.store.ByteWriter;
+import io.tailrace.kafka.store.StoredRowPrefix;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Bytes;

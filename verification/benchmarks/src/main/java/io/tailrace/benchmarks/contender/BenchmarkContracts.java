@@ -8,7 +8,7 @@ import io.tailrace.contract.format.InvalidContractException;
 import io.tailrace.contract.format.Registry;
 import io.tailrace.contract.format.RegistryUnavailableException;
 import io.tailrace.contract.format.SchemaStore;
-import io.tailrace.embedded.harness.Wait;
+import io.tailrace.localservers.harness.Wait;
 import java.time.Clock;
 import java.time.Duration;
 

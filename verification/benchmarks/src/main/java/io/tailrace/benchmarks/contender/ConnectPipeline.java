@@ -1,7 +1,7 @@
 package io.tailrace.benchmarks.contender;
 
-import io.tailrace.embedded.LocalPorts;
-import io.tailrace.embedded.harness.Wait;
+import io.tailrace.localservers.LocalPorts;
+import io.tailrace.localservers.harness.Wait;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;

@@ -6,7 +6,7 @@ import io.debezium.engine.DebeziumEngine.RecordCommitter;
 import io.debezium.engine.Header;
 import io.debezium.engine.format.JsonByteArray;
 import io.debezium.engine.format.KeyValueHeaderChangeEventFormat;
-import io.tailrace.embedded.harness.BackgroundThreads;
+import io.tailrace.localservers.harness.BackgroundThreads;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;

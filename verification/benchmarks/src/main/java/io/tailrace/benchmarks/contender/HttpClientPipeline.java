@@ -1,6 +1,6 @@
 package io.tailrace.benchmarks.contender;
 
-import io.tailrace.embedded.harness.BackgroundThreads;
+import io.tailrace.localservers.harness.BackgroundThreads;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;

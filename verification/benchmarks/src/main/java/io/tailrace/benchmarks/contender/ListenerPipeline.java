@@ -2,8 +2,8 @@ package io.tailrace.benchmarks.contender;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.tailrace.embedded.harness.BackgroundThreads;
-import io.tailrace.embedded.harness.SqlRunner;
+import io.tailrace.localservers.harness.BackgroundThreads;
+import io.tailrace.localservers.harness.SqlRunner;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.PreparedStatement;

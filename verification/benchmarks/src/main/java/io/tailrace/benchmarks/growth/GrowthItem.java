@@ -8,7 +8,7 @@ import io.tailrace.client.Command;
 import io.tailrace.client.Event;
 import io.tailrace.client.TailraceClient;
 import io.tailrace.contract.name.Topics;
-import io.tailrace.embedded.harness.SqlRunner;
+import io.tailrace.localservers.harness.SqlRunner;
 import io.tailrace.operations.deadletter.DeadLetterFilter;
 import io.tailrace.operations.replay.DeadLetterAdmin;
 import io.tailrace.operations.replay.Replay.OperatorRequest;

@@ -3,7 +3,7 @@ package io.tailrace.benchmarks.growth;
 import io.micrometer.core.instrument.Timer;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tailrace.benchmarks.contender.TailracePipeline;
-import io.tailrace.embedded.harness.Wait;
+import io.tailrace.localservers.harness.Wait;
 import io.tailrace.operations.upkeep.Rhythm;
 import io.tailrace.operations.upkeep.Upkeep;
 import java.sql.SQLException;

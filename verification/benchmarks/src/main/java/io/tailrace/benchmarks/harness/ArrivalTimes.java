@@ -2,8 +2,8 @@ package io.tailrace.benchmarks.harness;
 
 import io.tailrace.benchmarks.contender.ResourceUsage;
 import io.tailrace.benchmarks.contender.RowNumber;
-import io.tailrace.embedded.harness.BackgroundThreads;
-import io.tailrace.embedded.harness.TopicScan;
+import io.tailrace.localservers.harness.BackgroundThreads;
+import io.tailrace.localservers.harness.TopicScan;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLongArray;
 

@@ -2,8 +2,8 @@ package io.tailrace.benchmarks.harness;
 
 import io.tailrace.benchmarks.contender.BenchmarkDatabase;
 import io.tailrace.benchmarks.contender.Contender.OutboxKind;
-import io.tailrace.embedded.EmbeddedPostgres;
-import io.tailrace.embedded.harness.SqlRunner;
+import io.tailrace.localservers.EmbeddedPostgres;
+import io.tailrace.localservers.harness.SqlRunner;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

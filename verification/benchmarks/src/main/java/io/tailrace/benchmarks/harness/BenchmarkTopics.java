@@ -1,6 +1,6 @@
 package io.tailrace.benchmarks.harness;
 
-import io.tailrace.embedded.harness.Wait;
+import io.tailrace.localservers.harness.Wait;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;

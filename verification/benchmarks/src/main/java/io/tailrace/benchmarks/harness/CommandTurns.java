@@ -4,7 +4,7 @@ import static io.tailrace.benchmarks.contender.ResourceUsage.nowMicros;
 
 import io.tailrace.benchmarks.contender.CommandWork;
 import io.tailrace.benchmarks.harness.CommandSql.CommandMix;
-import io.tailrace.embedded.harness.SqlRunner;
+import io.tailrace.localservers.harness.SqlRunner;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.EnumMap;

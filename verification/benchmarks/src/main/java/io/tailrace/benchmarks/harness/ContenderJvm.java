@@ -2,8 +2,8 @@ package io.tailrace.benchmarks.harness;
 
 import io.tailrace.benchmarks.contender.ContenderProcess;
 import io.tailrace.benchmarks.contender.ResourceUsage;
-import io.tailrace.embedded.harness.JavaProcess;
-import io.tailrace.embedded.harness.Wait;
+import io.tailrace.localservers.harness.JavaProcess;
+import io.tailrace.localservers.harness.Wait;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

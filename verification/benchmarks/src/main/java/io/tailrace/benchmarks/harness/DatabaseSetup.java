@@ -2,7 +2,7 @@ package io.tailrace.benchmarks.harness;
 
 import io.tailrace.benchmarks.contender.BenchmarkDatabase;
 import io.tailrace.benchmarks.contender.Contender.OutboxKind;
-import io.tailrace.embedded.harness.SqlRunner;
+import io.tailrace.localservers.harness.SqlRunner;
 import io.tailrace.schema.Schema;
 import io.tailrace.schema.Scope;
 import java.sql.Connection;

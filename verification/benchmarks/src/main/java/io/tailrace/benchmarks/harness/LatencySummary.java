@@ -1,6 +1,6 @@
 package io.tailrace.benchmarks.harness;
 
-import io.tailrace.embedded.harness.Statistics;
+import io.tailrace.localservers.harness.Statistics;
 import java.util.Map;
 import java.util.function.IntToLongFunction;
 

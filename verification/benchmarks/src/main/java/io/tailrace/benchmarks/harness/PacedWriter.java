@@ -1,8 +1,8 @@
 package io.tailrace.benchmarks.harness;
 
 import io.tailrace.benchmarks.contender.ResourceUsage;
-import io.tailrace.embedded.harness.BackgroundThreads;
-import io.tailrace.embedded.harness.Wait;
+import io.tailrace.localservers.harness.BackgroundThreads;
+import io.tailrace.localservers.harness.Wait;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;

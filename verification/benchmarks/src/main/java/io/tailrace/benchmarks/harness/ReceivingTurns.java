@@ -4,8 +4,8 @@ import static io.tailrace.benchmarks.contender.ResourceUsage.nowMicros;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.tailrace.benchmarks.contender.ReceivedEvents;
-import io.tailrace.embedded.harness.SqlRunner;
-import io.tailrace.embedded.harness.Wait;
+import io.tailrace.localservers.harness.SqlRunner;
+import io.tailrace.localservers.harness.Wait;
 import java.sql.SQLException;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;

@@ -2,8 +2,8 @@ package io.tailrace.benchmarks.harness;
 
 import io.tailrace.benchmarks.contender.Contender;
 import io.tailrace.benchmarks.contender.ResourceUsage;
-import io.tailrace.embedded.harness.SqlRunner;
-import io.tailrace.embedded.harness.Wait;
+import io.tailrace.localservers.harness.SqlRunner;
+import io.tailrace.localservers.harness.Wait;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;

@@ -1,6 +1,6 @@
 package io.tailrace.benchmarks.harness;
 
-import io.tailrace.embedded.harness.SqlRunner;
+import io.tailrace.localservers.harness.SqlRunner;
 import java.sql.Connection;
 import java.sql.SQLException;
 

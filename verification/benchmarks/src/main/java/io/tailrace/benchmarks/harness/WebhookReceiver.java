@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.tailrace.benchmarks.contender.ResourceUsage;
 import io.tailrace.benchmarks.contender.RowNumber;
-import io.tailrace.embedded.harness.Wait;
+import io.tailrace.localservers.harness.Wait;
 import java.io.BufferedReader;
 import java.io.EOFException;
 import java.io.IOException;

@@ -3,7 +3,7 @@ package io.tailrace.benchmarks.spring;
 import io.tailrace.benchmarks.contender.BenchmarkDatabase;
 import io.tailrace.benchmarks.contender.ContenderPipeline;
 import io.tailrace.benchmarks.contender.ServerAddresses;
-import io.tailrace.embedded.Directories;
+import io.tailrace.localservers.Directories;
 import io.tailrace.executor.handler.CommandContext;
 import io.tailrace.executor.handler.EventContext;
 import io.tailrace.executor.method.OnCommand;

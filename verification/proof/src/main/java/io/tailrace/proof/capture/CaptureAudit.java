@@ -1,11 +1,11 @@
 package io.tailrace.proof.capture;
 
-import io.tailrace.broker.client.KafkaHeaders;
+import io.tailrace.kafka.client.KafkaHeaders;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Mark;
 import io.tailrace.contract.record.RecordKind;
-import io.tailrace.embedded.harness.SqlRunner;
-import io.tailrace.embedded.harness.TopicScan;
+import io.tailrace.localservers.harness.SqlRunner;
+import io.tailrace.localservers.harness.TopicScan;
 import io.tailrace.proof.capture.CaptureChecker.RecordType;
 import io.tailrace.proof.load.EngineWorkload;
 import io.tailrace.proof.load.RowId;

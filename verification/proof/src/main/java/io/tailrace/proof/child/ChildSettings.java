@@ -2,7 +2,7 @@ package io.tailrace.proof.child;
 
 import io.tailrace.contract.config.ConfigReader;
 import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.embedded.harness.ConfigTree;
+import io.tailrace.localservers.harness.ConfigTree;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

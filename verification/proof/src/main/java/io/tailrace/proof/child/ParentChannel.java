@@ -3,7 +3,7 @@ package io.tailrace.proof.child;
 import io.tailrace.contract.Daemons;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.Part;
-import io.tailrace.embedded.harness.Wait;
+import io.tailrace.localservers.harness.Wait;
 import io.tailrace.engine.publish.BatchListener;
 import io.tailrace.engine.publish.BatchListener.PublishStep;
 import java.io.BufferedReader;

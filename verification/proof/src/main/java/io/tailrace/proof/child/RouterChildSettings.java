@@ -1,7 +1,7 @@
 package io.tailrace.proof.child;
 
 import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.embedded.harness.ConfigTree;
+import io.tailrace.localservers.harness.ConfigTree;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -1,6 +1,6 @@
 package io.tailrace.proof.child;
 
-import io.tailrace.embedded.harness.SqlRunner;
+import io.tailrace.localservers.harness.SqlRunner;
 import io.tailrace.executor.handler.EventContext;
 import io.tailrace.executor.handler.EventHandler;
 import io.tailrace.executor.handler.PayloadUnreadable;

@@ -1,7 +1,7 @@
 package io.tailrace.proof.child;
 
-import io.tailrace.embedded.harness.SqlRunner;
-import io.tailrace.embedded.harness.Wait;
+import io.tailrace.localservers.harness.SqlRunner;
+import io.tailrace.localservers.harness.Wait;
 import io.tailrace.executor.handler.CommandContext;
 import io.tailrace.executor.handler.CommandHandler;
 import io.tailrace.executor.handler.PayloadUnreadable;

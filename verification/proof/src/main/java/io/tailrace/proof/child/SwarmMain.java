@@ -2,9 +2,9 @@ package io.tailrace.proof.child;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.embedded.harness.ConfigTree;
-import io.tailrace.embedded.harness.SqlRunner;
-import io.tailrace.embedded.harness.Wait;
+import io.tailrace.localservers.harness.ConfigTree;
+import io.tailrace.localservers.harness.SqlRunner;
+import io.tailrace.localservers.harness.Wait;
 import io.tailrace.executor.CommandExecutor;
 import io.tailrace.executor.handler.CommandContext;
 import io.tailrace.executor.handler.CommandHandler;

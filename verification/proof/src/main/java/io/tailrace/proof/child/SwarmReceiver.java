@@ -2,8 +2,8 @@ package io.tailrace.proof.child;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
-import io.tailrace.embedded.harness.SqlRunner;
-import io.tailrace.embedded.harness.Wait;
+import io.tailrace.localservers.harness.SqlRunner;
+import io.tailrace.localservers.harness.Wait;
 import io.tailrace.executor.handler.PayloadUnreadable;
 import io.tailrace.executor.handler.Result;
 import io.tailrace.executor.payload.Payloads;

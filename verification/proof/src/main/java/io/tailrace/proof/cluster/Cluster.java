@@ -2,11 +2,11 @@ package io.tailrace.proof.cluster;
 
 import io.tailrace.contract.name.Namespace;
 import io.tailrace.contract.name.Topics;
-import io.tailrace.embedded.EmbeddedPostgres;
-import io.tailrace.embedded.harness.BrokerCluster;
-import io.tailrace.embedded.harness.JavaProcess;
-import io.tailrace.embedded.harness.SqlRunner;
-import io.tailrace.embedded.harness.Wait;
+import io.tailrace.localservers.EmbeddedPostgres;
+import io.tailrace.localservers.harness.BrokerCluster;
+import io.tailrace.localservers.harness.JavaProcess;
+import io.tailrace.localservers.harness.SqlRunner;
+import io.tailrace.localservers.harness.Wait;
 import io.tailrace.executor.handler.CommandHandler;
 import io.tailrace.executor.handler.EventHandler;
 import io.tailrace.proof.JarClassPath;

@@ -1,10 +1,10 @@
 package io.tailrace.proof.cluster;
 
-import io.tailrace.broker.client.KafkaHeaders;
+import io.tailrace.kafka.client.KafkaHeaders;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Place;
-import io.tailrace.embedded.harness.TopicScan;
+import io.tailrace.localservers.harness.TopicScan;
 import io.tailrace.proof.ProofResult;
 import io.tailrace.proof.child.EffectRecorder;
 import io.tailrace.proof.delivery.CommittedRow;

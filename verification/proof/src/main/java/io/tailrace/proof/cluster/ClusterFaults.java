@@ -1,8 +1,8 @@
 package io.tailrace.proof.cluster;
 
-import io.tailrace.embedded.harness.BrokerCluster;
-import io.tailrace.embedded.harness.JavaProcess;
-import io.tailrace.embedded.harness.Wait;
+import io.tailrace.localservers.harness.BrokerCluster;
+import io.tailrace.localservers.harness.JavaProcess;
+import io.tailrace.localservers.harness.Wait;
 import io.tailrace.proof.cluster.ClusterFault.Action;
 import io.tailrace.proof.cluster.ClusterFault.Target;
 import java.io.IOException;

@@ -1,11 +1,11 @@
 package io.tailrace.proof.cluster;
 
-import io.tailrace.broker.client.KafkaHeaders;
+import io.tailrace.kafka.client.KafkaHeaders;
 import io.tailrace.contract.header.HeaderName;
-import io.tailrace.embedded.harness.BackgroundThreads;
-import io.tailrace.embedded.harness.SqlRunner;
-import io.tailrace.embedded.harness.TopicScan;
-import io.tailrace.embedded.harness.Wait;
+import io.tailrace.localservers.harness.BackgroundThreads;
+import io.tailrace.localservers.harness.SqlRunner;
+import io.tailrace.localservers.harness.TopicScan;
+import io.tailrace.localservers.harness.Wait;
 import io.tailrace.proof.child.EffectRecorder;
 import java.sql.Connection;
 import java.sql.SQLException;

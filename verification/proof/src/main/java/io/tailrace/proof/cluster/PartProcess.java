@@ -1,7 +1,7 @@
 package io.tailrace.proof.cluster;
 
-import io.tailrace.embedded.LocalPorts;
-import io.tailrace.embedded.harness.JavaProcess;
+import io.tailrace.localservers.LocalPorts;
+import io.tailrace.localservers.harness.JavaProcess;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.HttpURLConnection;

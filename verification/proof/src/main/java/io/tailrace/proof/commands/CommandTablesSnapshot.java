@@ -1,6 +1,6 @@
 package io.tailrace.proof.commands;
 
-import io.tailrace.embedded.harness.SqlRunner;
+import io.tailrace.localservers.harness.SqlRunner;
 import io.tailrace.proof.child.HandlerScript;
 import io.tailrace.proof.child.ScriptedHandler;
 import io.tailrace.proof.load.RowId;

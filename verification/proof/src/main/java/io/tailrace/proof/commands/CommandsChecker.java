@@ -1,7 +1,7 @@
 package io.tailrace.proof.commands;
 
 import io.tailrace.contract.record.Place;
-import io.tailrace.embedded.harness.Statistics;
+import io.tailrace.localservers.harness.Statistics;
 import io.tailrace.proof.ProofResult;
 import io.tailrace.proof.child.ExecutorChildSettings;
 import io.tailrace.proof.child.HandlerScript;

@@ -5,7 +5,7 @@ import io.tailrace.contract.Health;
 import io.tailrace.contract.config.RouterConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
-import io.tailrace.embedded.harness.Wait;
+import io.tailrace.localservers.harness.Wait;
 import io.tailrace.proof.KillSettings;
 import io.tailrace.proof.ProofAbortedException;
 import io.tailrace.proof.ProofProcess;

@@ -1,7 +1,7 @@
 package io.tailrace.proof.commands;
 
-import io.tailrace.embedded.harness.SqlRunner;
-import io.tailrace.embedded.harness.Wait;
+import io.tailrace.localservers.harness.SqlRunner;
+import io.tailrace.localservers.harness.Wait;
 import io.tailrace.proof.child.HandlerScript;
 import io.tailrace.proof.child.HandlerScript.FinalOutcome;
 import io.tailrace.proof.child.ScriptedHandler;

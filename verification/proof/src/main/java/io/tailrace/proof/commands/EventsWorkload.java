@@ -1,10 +1,10 @@
 package io.tailrace.proof.commands;
 
-import io.tailrace.broker.client.AdminCalls;
+import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.contract.config.RoutesConfig;
-import io.tailrace.embedded.harness.SqlRunner;
-import io.tailrace.embedded.harness.TopicScan;
-import io.tailrace.embedded.harness.Wait;
+import io.tailrace.localservers.harness.SqlRunner;
+import io.tailrace.localservers.harness.TopicScan;
+import io.tailrace.localservers.harness.Wait;
 import io.tailrace.proof.ProofResult;
 import io.tailrace.proof.Testbed;
 import io.tailrace.proof.child.ScriptedEventHandler;

@@ -1,8 +1,8 @@
 package io.tailrace.proof.commands;
 
 import io.tailrace.contract.Health;
-import io.tailrace.embedded.harness.SqlRunner;
-import io.tailrace.embedded.harness.Wait;
+import io.tailrace.localservers.harness.SqlRunner;
+import io.tailrace.localservers.harness.Wait;
 import io.tailrace.proof.KillPointDeck;
 import io.tailrace.proof.KillSettings;
 import io.tailrace.proof.ProofProcess;

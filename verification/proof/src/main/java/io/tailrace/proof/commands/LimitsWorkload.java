@@ -1,7 +1,7 @@
 package io.tailrace.proof.commands;
 
-import io.tailrace.embedded.harness.SqlRunner;
-import io.tailrace.embedded.harness.Wait;
+import io.tailrace.localservers.harness.SqlRunner;
+import io.tailrace.localservers.harness.Wait;
 import io.tailrace.proof.ProofResult;
 import io.tailrace.proof.Testbed;
 import io.tailrace.proof.child.LimitedHandlers;

@@ -1,7 +1,7 @@
 package io.tailrace.proof.load;
 
-import io.tailrace.embedded.harness.SqlRunner;
-import io.tailrace.embedded.harness.Wait;
+import io.tailrace.localservers.harness.SqlRunner;
+import io.tailrace.localservers.harness.Wait;
 import java.io.IOException;
 import java.sql.Connection;
 import java.sql.SQLException;

@@ -1,6 +1,6 @@
 package io.tailrace.proof.load;
 
-import io.tailrace.embedded.harness.SqlRunner;
+import io.tailrace.localservers.harness.SqlRunner;
 import io.tailrace.proof.child.HandlerScript;
 import io.tailrace.proof.child.ScriptedHandler;
 import java.sql.Connection;

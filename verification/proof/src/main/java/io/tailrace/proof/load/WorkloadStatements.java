@@ -1,6 +1,6 @@
 package io.tailrace.proof.load;
 
-import static io.tailrace.embedded.harness.SqlRunner.execute;
+import static io.tailrace.localservers.harness.SqlRunner.execute;
 
 import io.tailrace.proof.load.EngineWorkload.Operation;
 import io.tailrace.proof.load.RowId.Table;

@@ -1,6 +1,6 @@
 package io.tailrace.proof.router;
 
-import io.tailrace.embedded.harness.Statistics;
+import io.tailrace.localservers.harness.Statistics;
 import io.tailrace.proof.ProofResult;
 import java.util.Collection;
 import java.util.Map;

@@ -1,7 +1,7 @@
 package io.tailrace.proof.router;
 
 import io.tailrace.contract.Health;
-import io.tailrace.embedded.harness.Wait;
+import io.tailrace.localservers.harness.Wait;
 import io.tailrace.proof.KillPointDeck;
 import io.tailrace.proof.KillSettings;
 import io.tailrace.proof.ProofProcess;

@@ -3,7 +3,7 @@ package io.tailrace.proof.router;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.name.Topics;
-import io.tailrace.embedded.harness.Wait;
+import io.tailrace.localservers.harness.Wait;
 import io.tailrace.executor.CommandExecutor;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.proof.KillSettings;

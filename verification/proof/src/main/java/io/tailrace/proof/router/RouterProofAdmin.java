@@ -1,12 +1,12 @@
 package io.tailrace.proof.router;
 
-import static io.tailrace.broker.client.AdminCalls.await;
+import static io.tailrace.kafka.client.AdminCalls.await;
 
-import io.tailrace.broker.offsets.RouterGroup;
-import io.tailrace.broker.topic.TopicCatalog;
-import io.tailrace.broker.topic.TopicSpec;
+import io.tailrace.kafka.offsets.RouterGroup;
+import io.tailrace.kafka.topic.TopicCatalog;
+import io.tailrace.kafka.topic.TopicSpec;
 import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.embedded.harness.Wait;
+import io.tailrace.localservers.harness.Wait;
 import io.tailrace.proof.Testbed;
 import io.tailrace.proof.child.RouterChildSettings;
 import java.time.Duration;

@@ -1,6 +1,6 @@
 package io.tailrace.proof.router;
 
-import io.tailrace.embedded.harness.SqlRunner;
+import io.tailrace.localservers.harness.SqlRunner;
 import io.tailrace.proof.delivery.CommittedRow;
 import io.tailrace.proof.delivery.DeliveryChecker;
 import io.tailrace.proof.load.RowId;

@@ -1,6 +1,6 @@
 package io.tailrace.proof.router;
 
-import io.tailrace.embedded.harness.Wait;
+import io.tailrace.localservers.harness.Wait;
 import io.tailrace.proof.child.HandlerScript;
 import io.tailrace.proof.delivery.DeliveryChecker;
 import io.tailrace.proof.load.RowInserter;

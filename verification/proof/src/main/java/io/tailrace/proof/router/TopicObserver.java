@@ -1,9 +1,9 @@
 package io.tailrace.proof.router;
 
 import io.tailrace.contract.record.RecordKind;
-import io.tailrace.embedded.harness.BackgroundThreads;
-import io.tailrace.embedded.harness.TopicScan;
-import io.tailrace.embedded.harness.Wait;
+import io.tailrace.localservers.harness.BackgroundThreads;
+import io.tailrace.localservers.harness.TopicScan;
+import io.tailrace.localservers.harness.Wait;
 import io.tailrace.proof.Testbed;
 import java.util.ArrayList;
 import java.util.Collection;

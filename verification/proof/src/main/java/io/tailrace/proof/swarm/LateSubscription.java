@@ -1,7 +1,7 @@
 package io.tailrace.proof.swarm;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import io.tailrace.embedded.harness.SqlRunner;
+import io.tailrace.localservers.harness.SqlRunner;
 import io.tailrace.executor.CommandExecutor;
 import io.tailrace.executor.handler.EventContext;
 import io.tailrace.executor.handler.EventHandler;

@@ -2,7 +2,7 @@ package io.tailrace.proof.swarm;
 
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Reason;
-import io.tailrace.embedded.harness.Wait;
+import io.tailrace.localservers.harness.Wait;
 import io.tailrace.operations.deadletter.DeadLetterFilter;
 import io.tailrace.operations.replay.DeadLetterAdmin;
 import io.tailrace.proof.ProofResult;

@@ -1,8 +1,8 @@
 package io.tailrace.proof.swarm;
 
 import io.tailrace.contract.name.Topics;
-import io.tailrace.embedded.harness.SqlRunner;
-import io.tailrace.embedded.harness.Wait;
+import io.tailrace.localservers.harness.SqlRunner;
+import io.tailrace.localservers.harness.Wait;
 import io.tailrace.proof.child.SwarmMain;
 import java.sql.Connection;
 import java.sql.SQLException;

@@ -1,7 +1,7 @@
 package io.tailrace.proof.swarm;
 
 import io.tailrace.contract.config.SourceConfig;
-import io.tailrace.embedded.harness.SqlRunner;
+import io.tailrace.localservers.harness.SqlRunner;
 import io.tailrace.operations.work.RowActions;
 import io.tailrace.operations.work.RowActions.ActionResult;
 import io.tailrace.proof.child.SwarmMain;

@@ -2,7 +2,7 @@ package io.tailrace.proof.swarm;
 
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.name.TableNames;
-import io.tailrace.embedded.harness.SqlRunner;
+import io.tailrace.localservers.harness.SqlRunner;
 import io.tailrace.operations.WorkTable;
 import io.tailrace.operations.work.LeaseAdmin;
 import io.tailrace.proof.child.SwarmMain;

@@ -1,6 +1,6 @@
 package io.tailrace.proof.swarm;
 
-import io.tailrace.embedded.harness.SqlRunner;
+import io.tailrace.localservers.harness.SqlRunner;
 import io.tailrace.proof.ProofResult;
 import io.tailrace.proof.child.SwarmMain;
 import io.tailrace.proof.delivery.ViolationExamples;

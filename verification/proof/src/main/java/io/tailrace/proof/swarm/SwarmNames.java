@@ -2,7 +2,7 @@ package io.tailrace.proof.swarm;
 
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
-import io.tailrace.embedded.harness.Wait;
+import io.tailrace.localservers.harness.Wait;
 import io.tailrace.operations.rename.SubscriptionRenamer;
 import io.tailrace.operations.replay.Replay;
 import io.tailrace.proof.Testbed;

@@ -5,7 +5,7 @@ import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.NamePattern;
 import io.tailrace.contract.name.Topics;
-import io.tailrace.embedded.harness.SqlRunner;
+import io.tailrace.localservers.harness.SqlRunner;
 import io.tailrace.operations.deadletter.DeadLetterFilter;
 import io.tailrace.operations.erase.Eraser;
 import io.tailrace.operations.erase.ErasureReport;

@@ -1,10 +1,10 @@
 package io.tailrace.proof.swarm;
 
-import io.tailrace.broker.client.KafkaHeaders;
+import io.tailrace.kafka.client.KafkaHeaders;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
-import io.tailrace.embedded.harness.TopicScan;
-import io.tailrace.embedded.harness.Wait;
+import io.tailrace.localservers.harness.TopicScan;
+import io.tailrace.localservers.harness.Wait;
 import io.tailrace.proof.ProofAbortedException;
 import io.tailrace.proof.ProofResult;
 import io.tailrace.proof.Testbed;

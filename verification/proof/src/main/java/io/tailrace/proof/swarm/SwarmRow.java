@@ -1,6 +1,6 @@
 package io.tailrace.proof.swarm;
 
-import io.tailrace.embedded.harness.SqlRunner;
+import io.tailrace.localservers.harness.SqlRunner;
 import io.tailrace.proof.child.SwarmMain;
 import java.sql.Connection;
 import java.sql.SQLException;

@@ -1,11 +1,11 @@
 package io.tailrace.proof.swarm;
 
-import io.tailrace.broker.client.AdminCalls;
-import io.tailrace.broker.client.ClientSettings;
-import io.tailrace.broker.client.KafkaClients;
-import io.tailrace.broker.topic.TopicCatalog;
+import io.tailrace.kafka.client.AdminCalls;
+import io.tailrace.kafka.client.ClientSettings;
+import io.tailrace.kafka.client.KafkaClients;
+import io.tailrace.kafka.topic.TopicCatalog;
 import io.tailrace.contract.header.HeaderName;
-import io.tailrace.embedded.harness.SqlRunner;
+import io.tailrace.localservers.harness.SqlRunner;
 import io.tailrace.proof.Testbed;
 import io.tailrace.proof.child.SwarmMain;
 import java.nio.charset.StandardCharsets;

@@ -1,7 +1,7 @@
 package io.tailrace.proof.swarm;
 
 import io.tailrace.contract.name.Topics;
-import io.tailrace.embedded.harness.SqlRunner;
+import io.tailrace.localservers.harness.SqlRunner;
 import io.tailrace.proof.child.SwarmMain;
 import java.sql.Connection;
 import java.sql.SQLException;

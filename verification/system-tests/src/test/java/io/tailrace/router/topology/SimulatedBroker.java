@@ -1,6 +1,6 @@
 package io.tailrace.router.topology;
 
-import io.tailrace.broker.client.KafkaHeaders;
+import io.tailrace.kafka.client.KafkaHeaders;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.router.destination.RejectionTracker;
 import io.tailrace.router.output.OutgoingRecord;

@@ -1,9 +1,9 @@
 package io.tailrace.router.topology;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import io.tailrace.broker.client.KafkaHeaders;
-import io.tailrace.broker.subscription.Enrollment;
-import io.tailrace.broker.subscription.Enrollments;
+import io.tailrace.kafka.client.KafkaHeaders;
+import io.tailrace.kafka.subscription.Enrollment;
+import io.tailrace.kafka.subscription.Enrollments;
 import io.tailrace.contract.config.EngineConfig;
 import io.tailrace.contract.config.ExecutorConfig;
 import io.tailrace.contract.config.HttpConfig;

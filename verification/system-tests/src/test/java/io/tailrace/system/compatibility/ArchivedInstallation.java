@@ -2,7 +2,7 @@ package io.tailrace.system.compatibility;
 
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.TableNames;
-import io.tailrace.embedded.EmbeddedBroker;
+import io.tailrace.localservers.EmbeddedBroker;
 import io.tailrace.schema.Ownership;
 import io.tailrace.schema.Schema;
 import io.tailrace.schema.Scope;

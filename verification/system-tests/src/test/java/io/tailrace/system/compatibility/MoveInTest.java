@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.tailrace.broker.client.AdminCalls;
+import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.cli.movein.ChangeOver;
 import io.tailrace.cli.movein.ConnectorConfig;
 import io.tailrace.contract.StartRefused;

@@ -6,7 +6,7 @@ import com.tngtech.archunit.core.domain.AccessTarget;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
-import io.tailrace.embedded.harness.JavaProcess;
+import io.tailrace.localservers.harness.JavaProcess;
 import io.tailrace.system.fixture.RepositoryFiles;
 import java.io.File;
 import java.io.IOException;
@@ -42,7 +42,7 @@ class OldestLibrariesTest {
             "integrations/testing",
             "integrations/runtime");
     /** Loaded only with a client that supports it. */
-    private static final String OPTIONAL = "io.tailrace.broker.client.ReloadingCredentials$TokenRetriever";
+    private static final String OPTIONAL = "io.tailrace.kafka.client.ReloadingCredentials$TokenRetriever";
 
     @Test
     void everyReferencedClassAndMemberExists() throws IOException, ClassNotFoundException {

@@ -3,9 +3,9 @@ package io.tailrace.system.compatibility;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.tailrace.broker.client.AdminCalls;
-import io.tailrace.broker.client.KafkaClients;
-import io.tailrace.embedded.harness.SqlRunner;
+import io.tailrace.kafka.client.AdminCalls;
+import io.tailrace.kafka.client.KafkaClients;
+import io.tailrace.localservers.harness.SqlRunner;
 import io.tailrace.executor.handler.EventHandler;
 import io.tailrace.executor.handler.Result;
 import io.tailrace.operations.deadletter.DeadLetterFilter;

@@ -3,7 +3,7 @@ package io.tailrace.system.compatibility;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.tailrace.embedded.harness.SqlRunner;
+import io.tailrace.localservers.harness.SqlRunner;
 import io.tailrace.system.fixture.TestApplication;
 import io.tailrace.system.fixture.TestPipeline;
 import java.sql.SQLException;

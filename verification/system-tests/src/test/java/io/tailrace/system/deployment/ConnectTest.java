@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.tailrace.embedded.harness.JavaProcess;
+import io.tailrace.localservers.harness.JavaProcess;
 import io.tailrace.system.fixture.BackgroundWriters;
 import io.tailrace.system.fixture.PipelineStage;
 import io.tailrace.system.fixture.TestApplication;

@@ -3,10 +3,10 @@ package io.tailrace.system.deployment;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.tailrace.broker.client.KafkaClients;
-import io.tailrace.embedded.EmbeddedPostgres;
-import io.tailrace.embedded.LocalPorts;
-import io.tailrace.embedded.harness.SqlRunner;
+import io.tailrace.kafka.client.KafkaClients;
+import io.tailrace.localservers.EmbeddedPostgres;
+import io.tailrace.localservers.LocalPorts;
+import io.tailrace.localservers.harness.SqlRunner;
 import io.tailrace.system.fixture.ChildPart;
 import io.tailrace.system.fixture.PipelineSettings;
 import io.tailrace.system.fixture.TestApplication;

@@ -2,9 +2,9 @@ package io.tailrace.system.deployment;
 
 import static org.awaitility.Awaitility.await;
 
-import io.tailrace.embedded.harness.SqlRunner;
-import io.tailrace.embedded.harness.TopicScan;
-import io.tailrace.embedded.harness.Wait;
+import io.tailrace.localservers.harness.SqlRunner;
+import io.tailrace.localservers.harness.TopicScan;
+import io.tailrace.localservers.harness.Wait;
 import io.tailrace.system.fixture.EffectHandler;
 import io.tailrace.testkit.guarantees.CommitHistory;
 import io.tailrace.testkit.guarantees.CommitHistory.Findings;

@@ -2,10 +2,10 @@ package io.tailrace.system.deployment;
 
 import static org.awaitility.Awaitility.await;
 
-import io.tailrace.broker.client.AdminCalls;
+import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.embedded.harness.SqlRunner;
+import io.tailrace.localservers.harness.SqlRunner;
 import io.tailrace.executor.handler.EventHandler;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.handler.Result;

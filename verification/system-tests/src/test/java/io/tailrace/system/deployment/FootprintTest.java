@@ -4,7 +4,7 @@ import static io.tailrace.system.deployment.FootprintService.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.tailrace.broker.topic.OperationsTopic;
+import io.tailrace.kafka.topic.OperationsTopic;
 import io.tailrace.runtime.parts.PartType;
 import io.tailrace.testkit.ClientCensus;
 import io.tailrace.testkit.ClientCensus.Kind;

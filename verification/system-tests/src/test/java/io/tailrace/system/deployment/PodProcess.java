@@ -1,7 +1,7 @@
 package io.tailrace.system.deployment;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.tailrace.embedded.harness.JavaProcess;
+import io.tailrace.localservers.harness.JavaProcess;
 import io.tailrace.system.fixture.ChildPart;
 import io.tailrace.testkit.ChildJvm;
 import java.io.IOException;

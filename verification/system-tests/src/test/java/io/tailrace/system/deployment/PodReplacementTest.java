@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.tailrace.embedded.harness.SqlRunner;
+import io.tailrace.localservers.harness.SqlRunner;
 import io.tailrace.system.fixture.BackgroundWriters;
 import io.tailrace.system.fixture.EffectHandler;
 import io.tailrace.system.fixture.RepositoryFiles;

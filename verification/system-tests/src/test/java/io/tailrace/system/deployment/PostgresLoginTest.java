@@ -10,7 +10,7 @@ import io.tailrace.contract.config.ConfigReader;
 import io.tailrace.contract.config.Surroundings;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.TableNames;
-import io.tailrace.embedded.EmbeddedPostgres;
+import io.tailrace.localservers.EmbeddedPostgres;
 import io.tailrace.postgres.SessionPurpose;
 import io.tailrace.postgres.Sessions;
 import io.tailrace.runtime.config.DevPassword;

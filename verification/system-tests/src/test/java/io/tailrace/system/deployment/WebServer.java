@@ -3,7 +3,7 @@ package io.tailrace.system.deployment;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.tailrace.embedded.LocalPorts;
+import io.tailrace.localservers.LocalPorts;
 import java.io.File;
 import java.io.IOException;
 import java.net.InetAddress;

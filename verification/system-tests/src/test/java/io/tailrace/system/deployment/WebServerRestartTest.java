@@ -3,7 +3,7 @@ package io.tailrace.system.deployment;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.tailrace.embedded.LocalPorts;
+import io.tailrace.localservers.LocalPorts;
 import io.tailrace.system.deployment.WebServer.Note;
 import io.tailrace.system.deployment.WebServer.Program;
 import io.tailrace.system.fixture.PipelineSettings;

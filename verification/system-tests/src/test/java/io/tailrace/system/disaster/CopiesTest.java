@@ -7,13 +7,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.tailrace.broker.read.NewestPosition;
-import io.tailrace.broker.topic.RecordedDestinations;
+import io.tailrace.kafka.read.NewestPosition;
+import io.tailrace.kafka.topic.RecordedDestinations;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.name.Topics;
-import io.tailrace.embedded.EmbeddedPostgres;
-import io.tailrace.embedded.harness.SqlRunner;
+import io.tailrace.localservers.EmbeddedPostgres;
+import io.tailrace.localservers.harness.SqlRunner;
 import io.tailrace.engine.EngineOperations;
 import io.tailrace.executor.handler.CommandHandler;
 import io.tailrace.executor.handler.Handlers;

@@ -7,7 +7,7 @@ import static io.tailrace.system.fixture.PipelineStage.EXECUTOR;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.contract.Health;
-import io.tailrace.embedded.EmbeddedPostgres;
+import io.tailrace.localservers.EmbeddedPostgres;
 import io.tailrace.system.fixture.SteeredHandlers.Behaviour;
 import io.tailrace.system.setups.PostgresVersions;
 import io.tailrace.testkit.RealParts;

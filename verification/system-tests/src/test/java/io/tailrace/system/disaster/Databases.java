@@ -2,8 +2,8 @@ package io.tailrace.system.disaster;
 
 import static io.tailrace.system.disaster.DisasterInstallation.awaitUntil;
 
-import io.tailrace.embedded.EmbeddedPostgres;
-import io.tailrace.embedded.harness.SqlRunner;
+import io.tailrace.localservers.EmbeddedPostgres;
+import io.tailrace.localservers.harness.SqlRunner;
 import io.tailrace.testkit.TcpProxy;
 import java.io.IOException;
 import java.nio.file.FileVisitResult;

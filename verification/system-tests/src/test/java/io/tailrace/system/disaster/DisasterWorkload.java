@@ -3,7 +3,7 @@ package io.tailrace.system.disaster;
 import static io.tailrace.system.disaster.DisasterInstallation.awaitUntil;
 
 import io.tailrace.contract.name.Topics;
-import io.tailrace.embedded.harness.SqlRunner;
+import io.tailrace.localservers.harness.SqlRunner;
 import io.tailrace.system.fixture.BillingHandler;
 import io.tailrace.system.fixture.SteeredHandlers;
 import io.tailrace.system.fixture.TestApplication;

@@ -4,8 +4,8 @@ import static io.tailrace.system.disaster.DisasterInstallation.awaitUntil;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.contract.Health;
-import io.tailrace.embedded.EmbeddedBroker;
-import io.tailrace.embedded.EmbeddedPostgres;
+import io.tailrace.localservers.EmbeddedBroker;
+import io.tailrace.localservers.EmbeddedPostgres;
 import io.tailrace.system.fixture.PipelineStage;
 import io.tailrace.system.fixture.SteeredHandlers.Behaviour;
 import io.tailrace.testkit.KafkaServer;

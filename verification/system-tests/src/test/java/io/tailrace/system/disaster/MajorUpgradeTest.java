@@ -8,8 +8,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
-import io.tailrace.embedded.EmbeddedPostgres;
-import io.tailrace.embedded.harness.JavaProcess;
+import io.tailrace.localservers.EmbeddedPostgres;
+import io.tailrace.localservers.harness.JavaProcess;
 import io.tailrace.system.fixture.SteeredHandlers.Behaviour;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;

@@ -4,9 +4,9 @@ import static io.tailrace.system.disaster.DisasterInstallation.awaitUntil;
 import static io.tailrace.system.fixture.BillingHandler.BILLING;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.broker.client.KafkaClients;
+import io.tailrace.kafka.client.KafkaClients;
 import io.tailrace.contract.name.Topics;
-import io.tailrace.embedded.harness.SqlRunner;
+import io.tailrace.localservers.harness.SqlRunner;
 import io.tailrace.operations.deadletter.DeadLetterFilter;
 import io.tailrace.system.fixture.PipelineSettings;
 import io.tailrace.system.fixture.TestApplication;

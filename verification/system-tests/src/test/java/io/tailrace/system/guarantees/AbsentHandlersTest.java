@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import io.tailrace.embedded.harness.SqlRunner;
+import io.tailrace.localservers.harness.SqlRunner;
 import io.tailrace.executor.CommandExecutor;
 import io.tailrace.executor.handler.EventContext;
 import io.tailrace.executor.handler.EventHandler;

@@ -3,8 +3,8 @@ package io.tailrace.system.guarantees;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.tailrace.broker.client.AdminCalls;
-import io.tailrace.broker.offsets.TopicLosses;
+import io.tailrace.kafka.client.AdminCalls;
+import io.tailrace.kafka.offsets.TopicLosses;
 import io.tailrace.contract.Health;
 import io.tailrace.executor.CommandExecutor;
 import io.tailrace.executor.handler.Handlers;

@@ -5,7 +5,7 @@ import static io.tailrace.system.guarantees.SubscribedShop.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.tailrace.broker.subscription.Enrollments;
+import io.tailrace.kafka.subscription.Enrollments;
 import io.tailrace.executor.CommandExecutor;
 import io.tailrace.system.fixture.PipelineStage;
 import io.tailrace.testkit.MutableClock;

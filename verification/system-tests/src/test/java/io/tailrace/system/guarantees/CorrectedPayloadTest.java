@@ -3,8 +3,8 @@ package io.tailrace.system.guarantees;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.tailrace.broker.client.ClientSettings;
-import io.tailrace.broker.client.KafkaClients;
+import io.tailrace.kafka.client.ClientSettings;
+import io.tailrace.kafka.client.KafkaClients;
 import io.tailrace.executor.handler.CommandHandler;
 import io.tailrace.executor.handler.EventHandler;
 import io.tailrace.executor.handler.Handlers;

@@ -4,9 +4,9 @@ import static io.tailrace.system.fixture.BillingHandler.BILLING;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.tailrace.broker.client.AdminCalls;
-import io.tailrace.broker.client.ClientSettings;
-import io.tailrace.broker.client.KafkaClients;
+import io.tailrace.kafka.client.AdminCalls;
+import io.tailrace.kafka.client.ClientSettings;
+import io.tailrace.kafka.client.KafkaClients;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.executor.CommandExecutor;
 import io.tailrace.executor.handler.CommandHandler;

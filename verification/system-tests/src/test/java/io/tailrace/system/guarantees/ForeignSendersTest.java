@@ -4,13 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.SoftAssertions.assertSoftly;
 import static org.awaitility.Awaitility.await;
 
-import io.tailrace.broker.client.AdminCalls;
+import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.header.Received;
 import io.tailrace.contract.header.VerbatimHeaders;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Bytes;
-import io.tailrace.embedded.harness.SqlRunner;
+import io.tailrace.localservers.harness.SqlRunner;
 import io.tailrace.engine.movein.EventRouterConverter;
 import io.tailrace.engine.movein.MovedTable;
 import io.tailrace.engine.movein.MovedTable.Column;

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import io.tailrace.broker.client.AdminCalls;
-import io.tailrace.broker.offsets.RouterGroup;
+import io.tailrace.kafka.client.AdminCalls;
+import io.tailrace.kafka.offsets.RouterGroup;
 import io.tailrace.contract.Part;
 import io.tailrace.contract.header.Received;
 import io.tailrace.contract.record.Origin;

@@ -3,7 +3,7 @@ package io.tailrace.system.guarantees;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.tailrace.broker.topic.OperationsTopic;
+import io.tailrace.kafka.topic.OperationsTopic;
 import io.tailrace.contract.name.OperationsKey;
 import io.tailrace.executor.handler.EventHandler;
 import io.tailrace.executor.handler.Handlers;

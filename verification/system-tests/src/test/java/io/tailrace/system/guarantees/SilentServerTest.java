@@ -3,8 +3,8 @@ package io.tailrace.system.guarantees;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.tailrace.embedded.EmbeddedBroker;
-import io.tailrace.embedded.LocalPorts;
+import io.tailrace.localservers.EmbeddedBroker;
+import io.tailrace.localservers.LocalPorts;
 import io.tailrace.system.fixture.PipelineStage;
 import io.tailrace.system.fixture.TestApplication;
 import io.tailrace.system.fixture.TestPipeline;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.tailrace.contract.record.PauseKind;
-import io.tailrace.embedded.harness.SqlRunner;
+import io.tailrace.localservers.harness.SqlRunner;
 import io.tailrace.executor.CommandExecutor;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.operations.TimeWindow;

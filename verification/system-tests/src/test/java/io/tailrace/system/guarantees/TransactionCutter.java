@@ -1,6 +1,6 @@
 package io.tailrace.system.guarantees;
 
-import io.tailrace.broker.client.AdminCalls;
+import io.tailrace.kafka.client.AdminCalls;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.sun.net.httpserver.HttpServer;
-import io.tailrace.embedded.EmbeddedBroker;
-import io.tailrace.embedded.LocalPorts;
+import io.tailrace.localservers.EmbeddedBroker;
+import io.tailrace.localservers.LocalPorts;
 import io.tailrace.system.fixture.ChildPart;
 import io.tailrace.system.fixture.TestApplication;
 import io.tailrace.system.fixture.TestPipeline;

@@ -2,7 +2,7 @@ package io.tailrace.system.manual;
 
 import static org.awaitility.Awaitility.await;
 
-import io.tailrace.broker.client.AdminCalls;
+import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.executor.CommandExecutor;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.postgres.Sql;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.tailrace.contract.header.HeaderName;
-import io.tailrace.embedded.harness.SqlRunner;
+import io.tailrace.localservers.harness.SqlRunner;
 import io.tailrace.operations.deadletter.DeadLetterFilter;
 import io.tailrace.operations.erase.Eraser;
 import io.tailrace.operations.erase.ErasureReport;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tailrace.cli.topics.Growth;
 import io.tailrace.contract.Health;
-import io.tailrace.embedded.harness.Wait;
+import io.tailrace.localservers.harness.Wait;
 import io.tailrace.proof.ProofProcess;
 import io.tailrace.proof.ProofResult;
 import io.tailrace.proof.Testbed;

@@ -6,9 +6,9 @@ import static io.tailrace.system.operations.VerifiedPipeline.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.tailrace.broker.client.AdminCalls;
-import io.tailrace.broker.client.ClientSettings;
-import io.tailrace.broker.client.KafkaClients;
+import io.tailrace.kafka.client.AdminCalls;
+import io.tailrace.kafka.client.ClientSettings;
+import io.tailrace.kafka.client.KafkaClients;
 import io.tailrace.cli.runtime.RunningConsole;
 import io.tailrace.client.TailraceEvent;
 import io.tailrace.contract.header.Received;

@@ -6,7 +6,7 @@ import static io.tailrace.system.operations.VerifiedPipeline.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.tailrace.broker.client.AdminCalls;
+import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.system.fixture.PipelineStage;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;

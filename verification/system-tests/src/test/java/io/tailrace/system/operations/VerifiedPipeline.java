@@ -4,10 +4,10 @@ import static io.tailrace.system.operations.Polling.awaitCostly;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.tailrace.broker.client.AdminCalls;
-import io.tailrace.broker.client.ClientSettings;
-import io.tailrace.broker.client.KafkaClients;
-import io.tailrace.broker.subscription.Enrollments;
+import io.tailrace.kafka.client.AdminCalls;
+import io.tailrace.kafka.client.ClientSettings;
+import io.tailrace.kafka.client.KafkaClients;
+import io.tailrace.kafka.subscription.Enrollments;
 import io.tailrace.contract.Part;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.operations.TimeWindow;

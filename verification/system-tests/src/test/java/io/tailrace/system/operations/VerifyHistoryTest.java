@@ -11,10 +11,10 @@ import static io.tailrace.system.operations.VerifiedPipeline.counts;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.tailrace.broker.client.AdminCalls;
-import io.tailrace.broker.client.ClientSettings;
-import io.tailrace.broker.client.KafkaClients;
-import io.tailrace.broker.topic.RecordedDestinations;
+import io.tailrace.kafka.client.AdminCalls;
+import io.tailrace.kafka.client.ClientSettings;
+import io.tailrace.kafka.client.KafkaClients;
+import io.tailrace.kafka.topic.RecordedDestinations;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.operations.verify.VerifyRecords;
 import io.tailrace.operations.verify.VerifyReport;

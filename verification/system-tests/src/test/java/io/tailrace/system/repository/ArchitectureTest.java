@@ -45,15 +45,15 @@ class ArchitectureTest {
             Map.entry("client", Set.of("contract")),
             Map.entry("schema", Set.of("contract")),
             Map.entry("postgres", Set.of("contract")),
-            Map.entry("broker", Set.of("contract")),
+            Map.entry("kafka", Set.of("contract")),
             Map.entry("formats", Set.of("contract")),
-            Map.entry("engine", Set.of("contract", "schema", "postgres", "broker")),
-            Map.entry("router", Set.of("contract", "broker")),
-            Map.entry("executor", Set.of("contract", "schema", "postgres", "broker", "client")),
+            Map.entry("engine", Set.of("contract", "schema", "postgres", "kafka")),
+            Map.entry("router", Set.of("contract", "kafka")),
+            Map.entry("executor", Set.of("contract", "schema", "postgres", "kafka", "client")),
             Map.entry("opentelemetry", Set.of("client")),
             Map.entry("jackson3", Set.of("executor")),
-            Map.entry("testing", Set.of("contract", "client", "schema", "executor", "embedded")),
-            Map.entry("operations", Set.of("contract", "schema", "postgres", "broker", "client")),
+            Map.entry("testing", Set.of("contract", "client", "schema", "executor", "localservers")),
+            Map.entry("operations", Set.of("contract", "schema", "postgres", "kafka", "client")),
             Map.entry("console", Set.of("contract", "operations")),
             Map.entry(
                     "runtime",
@@ -62,12 +62,12 @@ class ArchitectureTest {
                             "client",
                             "schema",
                             "postgres",
-                            "broker",
+                            "kafka",
                             "engine",
                             "router",
                             "executor",
                             "operations")),
-            Map.entry("connect", Set.of("contract", "broker", "engine", "runtime")),
+            Map.entry("connect", Set.of("contract", "kafka", "engine", "runtime")),
             Map.entry(
                     "spring",
                     Set.of(
@@ -82,11 +82,11 @@ class ArchitectureTest {
                             "console")),
             Map.entry("migrations", Set.of("contract", "schema")),
             Map.entry("modulith", Set.of("contract", "client", "spring")),
-            Map.entry("embedded", Set.of()),
-            Map.entry("testkit", Set.of("embedded")),
+            Map.entry("localservers", Set.of()),
+            Map.entry("testkit", Set.of("localservers")),
             Map.entry(
                     "proof",
-                    Set.of("contract", "schema", "broker", "engine", "router", "executor", "operations", "embedded")),
+                    Set.of("contract", "schema", "kafka", "engine", "router", "executor", "operations", "localservers")),
             Map.entry(
                     "cli",
                     Set.of(
@@ -94,7 +94,7 @@ class ArchitectureTest {
                             "contract",
                             "client",
                             "schema",
-                            "broker",
+                            "kafka",
                             "postgres",
                             "engine",
                             "router",
@@ -102,7 +102,7 @@ class ArchitectureTest {
                             "operations",
                             "console",
                             "opentelemetry",
-                            "embedded",
+                            "localservers",
                             "proof")));
 
     /** Packages without I/O, which can be tested in isolation. */
@@ -112,7 +112,7 @@ class ArchitectureTest {
         ROOT + "router.lane..",
         ROOT + "router.state..",
         ROOT + "router.output..",
-        ROOT + "broker.store..",
+        ROOT + "kafka.store..",
     };
 
     private static final JavaClasses CLASSES = ProductClasses.ALL;
@@ -197,7 +197,7 @@ class ArchitectureTest {
     void onlyTopologyAndBrokerUseKafkaStreams() {
         noClasses()
                 .that()
-                .resideOutsideOfPackages(ROOT + "router.topology..", ROOT + "router.streams..", ROOT + "broker..")
+                .resideOutsideOfPackages(ROOT + "router.topology..", ROOT + "router.streams..", ROOT + "kafka..")
                 // The gate only pauses and resumes the instance that it is given.
                 .and()
                 .doNotHaveFullyQualifiedName(ROOT + "router.destination.IntakeGate")
@@ -337,7 +337,7 @@ class ArchitectureTest {
 
     /** Matches production code, excluding the embedded servers and test fixtures. */
     private static DescribedPredicate<JavaClass> inMainCode() {
-        return not(resideInAnyPackage(ROOT + "embedded..", ROOT + "testkit..")).as("main code");
+        return not(resideInAnyPackage(ROOT + "localservers..", ROOT + "testkit..")).as("main code");
     }
 
     /** Matches both calls and method references. */

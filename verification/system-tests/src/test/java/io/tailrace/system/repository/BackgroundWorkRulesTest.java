@@ -45,15 +45,15 @@ class BackgroundWorkRulesTest {
             entry("console.data.Backend", "reads the data that pages ask for"),
             entry("runtime.parts.MonitoringServer", "serves HTTP requests"),
             // Single calls that the caller must not wait for, or not without a limit
-            entry("broker.client.ByteProducer", "a flush has no timeout"),
-            entry("broker.client.ClientOpening", "a client's constructor ignores interrupts"),
-            entry("broker.client.KafkaClients", "an interrupt must not reach a consumer that closes"),
-            entry("broker.client.LoginRetryingProducer", "closing a producer may need the caller's lock"),
-            entry("broker.client.SharedKafka", "a replaced client finishes its calls"),
-            entry("broker.offsets.CheckpointWriter", "limits the time of the last save"),
+            entry("kafka.client.ByteProducer", "a flush has no timeout"),
+            entry("kafka.client.ClientOpening", "a client's constructor ignores interrupts"),
+            entry("kafka.client.KafkaClients", "an interrupt must not reach a consumer that closes"),
+            entry("kafka.client.LoginRetryingProducer", "closing a producer may need the caller's lock"),
+            entry("kafka.client.SharedKafka", "a replaced client finishes its calls"),
+            entry("kafka.offsets.CheckpointWriter", "limits the time of the last save"),
             entry("router.RulesKeeper", "limits the time of the last write"),
             entry("router.topology.OffsetLookups", "a slow lookup must not hold up the stream thread"),
-            entry("broker.topic.TopicCreator", "the admin client's thread must not block on its own calls"),
+            entry("kafka.topic.TopicCreator", "the admin client's thread must not block on its own calls"),
             entry("connect.CaptureTask", "Connect polls only after the task's start has returned"),
             entry("engine.StandbyCheck", "the lease may become free while a check blocks"),
             entry("operations.OperatorLog", "limits the time of a write"),
@@ -79,7 +79,7 @@ class BackgroundWorkRulesTest {
             "cli.runtime.GracefulShutdown", "the main thread has closed everything");
 
     /** These modules drive or disturb the product from outside. */
-    private static final Set<String> APPARATUS = Set.of("embedded", "testkit", "proof");
+    private static final Set<String> APPARATUS = Set.of("localservers", "testkit", "proof");
 
     @Test
     void onlyListedClassesCreateThreads() {

@@ -13,19 +13,19 @@ import org.junit.jupiter.api.Test;
 class KafkaClientsRuleTest {
 
     private static final JavaClasses PRODUCT = ProductClasses.ALL.that(resideOutsideOfPackages(
-            "io.tailrace.testkit..", "io.tailrace.embedded..", "io.tailrace.proof..", "io.tailrace.benchmarks.."));
+            "io.tailrace.testkit..", "io.tailrace.localservers..", "io.tailrace.proof..", "io.tailrace.benchmarks.."));
 
     @Test
     void kafkaClientsAreCreatedInOneClass() {
         assertCreatedOnlyIn(
-                "io.tailrace.broker.client.KafkaClients",
+                "io.tailrace.kafka.client.KafkaClients",
                 Set.of("KafkaConsumer", "KafkaShareConsumer", "Admin", "AdminClient", "KafkaAdminClient"));
     }
 
     /** Any other producer could commit a transaction without its last records. */
     @Test
     void everyProducerIsAByteProducer() {
-        assertCreatedOnlyIn("io.tailrace.broker.client.ByteProducer", Set.of("KafkaProducer"));
+        assertCreatedOnlyIn("io.tailrace.kafka.client.ByteProducer", Set.of("KafkaProducer"));
     }
 
     @Test

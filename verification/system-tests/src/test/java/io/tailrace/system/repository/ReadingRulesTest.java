@@ -24,7 +24,7 @@ class ReadingRulesTest {
 
     /** A checker that shared the product's code could repeat its mistake. */
     private static final String[] CHECKERS = {
-        ROOT + "proof..", ROOT + "benchmarks..", ROOT + "testkit..", ROOT + "embedded.harness.."
+        ROOT + "proof..", ROOT + "benchmarks..", ROOT + "testkit..", ROOT + "localservers.harness.."
     };
 
     /** {@code verify} must not read with the code that recovers and reconciles, for the same reason. */
@@ -33,10 +33,10 @@ class ReadingRulesTest {
     @Test
     void onlyTheScannerAndGroupMembersPoll() {
         noClassesBut(
-                        "broker.read.TopicScanner",
+                        "kafka.read.TopicScanner",
                         // These only bound the poll of their callers, or adapt its fetches.
-                        "broker.client.KafkaClients",
-                        "broker.client.RestingConsumer",
+                        "kafka.client.KafkaClients",
+                        "kafka.client.RestingConsumer",
                         // Members of a consumer group, which poll until they are stopped.
                         "executor.consumer.ExecutorConsumer",
                         "executor.consumer.AssignedPartitions",
@@ -61,12 +61,12 @@ class ReadingRulesTest {
     @Test
     void onlyGroupProgressTellsHowFarAGroupHasRead() {
         noClassesBut(
-                        "broker.client.AdminCalls",
-                        "broker.offsets.GroupProgress",
+                        "kafka.client.AdminCalls",
+                        "kafka.offsets.GroupProgress",
                         // These save, restore or wait for the committed offsets themselves.
-                        "broker.offsets.GroupOffsetInitializer",
-                        "broker.offsets.OffsetCheckpoint",
-                        "broker.offsets.RewoundOffsets",
+                        "kafka.offsets.GroupOffsetInitializer",
+                        "kafka.offsets.OffsetCheckpoint",
+                        "kafka.offsets.RewoundOffsets",
                         "router.streams.RouterGroupMembership",
                         "operations.inbound.GroupTakeover",
                         // Asks only to learn whether ACLs hide the group.
@@ -76,7 +76,7 @@ class ReadingRulesTest {
                 .accessTargetWhere(describe(
                         "the target lists the offsets of a group",
                         access -> access.getName().equals("listConsumerGroupOffsets")
-                                || isMember(access, "broker.client.AdminCalls", "committedOffsets")))
+                                || isMember(access, "kafka.client.AdminCalls", "committedOffsets")))
                 .because("GroupProgress knows which offsets are only transaction markers")
                 .check(ProductClasses.ALL);
     }
@@ -87,14 +87,14 @@ class ReadingRulesTest {
                         "operations.lanes.LaneView",
                         "operations.verify.TopicEvidence",
                         // For executors, which do not know the operations. It needs only the rows' places.
-                        "broker.subscription.WithheldEvents")
+                        "kafka.subscription.WithheldEvents")
                 .and()
-                .resideOutsideOfPackages(ROOT + "router..", ROOT + "broker.store..")
+                .resideOutsideOfPackages(ROOT + "router..", ROOT + "kafka.store..")
                 .should()
                 .accessTargetWhere(describe(
                         "the target decodes the key of a waiting row",
-                        access -> isMember(access, "broker.store.LaneKey", "read")
-                                || isMember(access, "broker.store.LaneKey", "placeOf")))
+                        access -> isMember(access, "kafka.store.LaneKey", "read")
+                                || isMember(access, "kafka.store.LaneKey", "placeOf")))
                 .because("LaneView keeps the waiting rows that its filter selects")
                 .check(ProductClasses.ALL);
     }

@@ -3,7 +3,7 @@ package io.tailrace.system.setups;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.tailrace.embedded.LocalPorts;
+import io.tailrace.localservers.LocalPorts;
 import io.tailrace.testkit.ChildJvm;
 import io.tailrace.testkit.Repository;
 import io.tailrace.testkit.TopicReader;

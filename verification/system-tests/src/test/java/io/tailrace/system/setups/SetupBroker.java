@@ -2,7 +2,7 @@ package io.tailrace.system.setups;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.embedded.LocalPorts;
+import io.tailrace.localservers.LocalPorts;
 import io.tailrace.testkit.ChildJvm;
 import java.io.File;
 import java.io.IOException;

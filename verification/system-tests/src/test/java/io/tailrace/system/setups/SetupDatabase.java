@@ -1,7 +1,7 @@
 package io.tailrace.system.setups;
 
-import io.tailrace.embedded.EmbeddedPostgres;
-import io.tailrace.embedded.LocalPorts;
+import io.tailrace.localservers.EmbeddedPostgres;
+import io.tailrace.localservers.LocalPorts;
 import java.io.IOException;
 import java.net.URL;
 import java.net.URLClassLoader;

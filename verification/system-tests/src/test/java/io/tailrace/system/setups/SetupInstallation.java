@@ -5,7 +5,7 @@ import static io.tailrace.system.fixture.PipelineStage.EXECUTOR;
 import static io.tailrace.system.fixture.PipelineStage.ROUTER;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import io.tailrace.broker.client.KafkaClients;
+import io.tailrace.kafka.client.KafkaClients;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.Part;
 import io.tailrace.contract.config.TailraceConfig;

@@ -2,7 +2,7 @@ package io.tailrace.system.simulation;
 
 import io.tailrace.contract.config.ConfigReader;
 import io.tailrace.contract.name.Namespace;
-import io.tailrace.embedded.harness.ConfigTree;
+import io.tailrace.localservers.harness.ConfigTree;
 import io.tailrace.schema.Ownership;
 import io.tailrace.system.fixture.TestPipeline;
 import io.tailrace.testkit.Stack;

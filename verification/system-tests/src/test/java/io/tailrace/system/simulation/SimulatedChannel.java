@@ -1,7 +1,7 @@
 package io.tailrace.system.simulation;
 
-import io.tailrace.broker.client.KafkaHeaders;
-import io.tailrace.broker.topic.PartitionHistory;
+import io.tailrace.kafka.client.KafkaHeaders;
+import io.tailrace.kafka.topic.PartitionHistory;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.header.Addresses;
 import io.tailrace.contract.header.HeaderName;

@@ -3,7 +3,7 @@ package io.tailrace.system.simulation;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.tailrace.broker.topic.KeyPartitions;
+import io.tailrace.kafka.topic.KeyPartitions;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.header.Mark;

@@ -1,6 +1,6 @@
 package io.tailrace.system.simulation;
 
-import io.tailrace.broker.topic.KeyPartitions;
+import io.tailrace.kafka.topic.KeyPartitions;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.router.state.StateSplit;
 import io.tailrace.router.topology.SimulatedContracts;

@@ -2,10 +2,10 @@ package io.tailrace.system.surface;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.broker.history.HistoryTopic;
-import io.tailrace.broker.offsets.OffsetJournal;
-import io.tailrace.broker.topic.TopicCatalog;
-import io.tailrace.broker.topic.TopicSpec;
+import io.tailrace.kafka.history.HistoryTopic;
+import io.tailrace.kafka.offsets.OffsetJournal;
+import io.tailrace.kafka.topic.TopicCatalog;
+import io.tailrace.kafka.topic.TopicSpec;
 import io.tailrace.contract.config.ConfigReader;
 import io.tailrace.contract.config.Surroundings;
 import io.tailrace.contract.config.TailraceConfig;

@@ -1,9 +1,0 @@
-/**
- * Creates Kafka clients from validated settings, and classifies and explains their errors.
- *
- * <p>See docs/design/kafka-clients.md for the design.
- */
-@NullMarked
-package io.tailrace.broker.client;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,9 +1,0 @@
-/**
- * Records what a part does, and keeps it in the history topic.
- *
- * <p>See docs/design/monitoring.md for the design.
- */
-@NullMarked
-package io.tailrace.broker.history;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** Reads ranges and single records of Kafka topics, without a consumer group. */
-@NullMarked
-package io.tailrace.broker.read;
-
-import org.jspecify.annotations.NullMarked;

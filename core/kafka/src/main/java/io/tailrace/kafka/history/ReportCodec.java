@@ -1,0 +1,123 @@
+package io.tailrace.kafka.history;
+
+import io.tailrace.kafka.store.ByteReader;
+import io.tailrace.kafka.store.ByteWriter;
+import io.tailrace.kafka.store.UnusableStateException;
+import io.tailrace.contract.history.Incident;
+import io.tailrace.contract.history.OutcomeCounts;
+import io.tailrace.contract.history.Reporter;
+import io.tailrace.contract.history.Subject;
+import io.tailrace.contract.history.Times;
+import io.tailrace.contract.record.Bytes;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+
+/** The stored form of a {@link Report}. A later release may append fields and add kinds of incident in this version. */
+public final class ReportCodec {
+
+    private static final int VERSION = 1;
+
+    private ReportCodec() {}
+
+    public static byte[] encode(Report report) {
+        Reporter reporter = report.reporter();
+        ByteWriter out = new ByteWriter(256)
+                .writeByte(VERSION)
+                .writeLong(reporter.id().getMostSignificantBits())
+                .writeLong(reporter.id().getLeastSignificantBits())
+                .writeString(reporter.part())
+                .writeString(reporter.source())
+                .writeString(reporter.host())
+                .writeVarlong(report.sequence())
+                .writeVarlong(report.from().toEpochMilli())
+                .writeVarlong(report.to().toEpochMilli());
+        out.writeVarlong(report.tallies().size());
+        report.tallies().forEach((subject, tally) -> {
+            write(out, subject);
+            out.writeVarlong(tally.rows()).writeVarlong(tally.failed()).writeVarlong(tally.dead());
+            write(out, tally.lateness());
+            write(out, tally.duration());
+        });
+        out.writeVarlong(report.incidents().size());
+        for (Incident incident : report.incidents()) {
+            out.writeString(incident.cause().kind().name());
+            write(out, incident.cause().subject());
+            out.writeString(incident.cause().detail())
+                    .writeVarlong(incident.since().toEpochMilli())
+                    .writeVarlong(incident.until().toEpochMilli());
+        }
+        return out.toBytes().array();
+    }
+
+    /** Returns empty for a record that is no report, or has a newer version. */
+    public static Optional<Report> decode(byte @Nullable [] value) {
+        if (value == null) {
+            return Optional.empty();
+        }
+        try {
+            ByteReader in = new ByteReader(Bytes.of(value), () -> "not a report").readVersion(VERSION, "a report");
+            Reporter reporter = new Reporter(
+                    new UUID(in.readLong(), in.readLong()), in.readString(), in.readString(), in.readString());
+            return Optional.of(new Report(
+                    reporter, in.readVarlong(), readInstant(in), readInstant(in), readTallies(in), readIncidents(in)));
+        } catch (UnusableStateException | ArithmeticException unreadable) {
+            return Optional.empty();
+        }
+    }
+
+    private static void write(ByteWriter out, Subject subject) {
+        out.writeString(subject.channel()).writeString(subject.name());
+    }
+
+    private static void write(ByteWriter out, Times times) {
+        out.writeVarlong(times.count())
+                .writeVarlong(Math.round(times.sumMicros()))
+                .writeVarlong(times.maxMicros());
+    }
+
+    private static Map<Subject, OutcomeCounts> readTallies(ByteReader in) {
+        Map<Subject, OutcomeCounts> tallies = new HashMap<>();
+        for (int left = in.readVarint(); left > 0; left--) {
+            tallies.put(
+                    readSubject(in),
+                    new OutcomeCounts(
+                            in.readVarlong(), in.readVarlong(), in.readVarlong(), readTimes(in), readTimes(in)));
+        }
+        return tallies;
+    }
+
+    private static List<Incident> readIncidents(ByteReader in) {
+        List<Incident> incidents = new ArrayList<>();
+        for (int left = in.readVarint(); left > 0; left--) {
+            String kindName = in.readString();
+            Subject subject = readSubject(in);
+            String detail = in.readString();
+            Instant since = readInstant(in);
+            Instant until = readInstant(in);
+            for (Incident.Kind kind : Incident.Kind.values()) {
+                if (kind.name().equals(kindName)) {
+                    incidents.add(new Incident(new Incident.Cause(kind, subject, detail), since, until));
+                }
+            }
+        }
+        return incidents;
+    }
+
+    private static Subject readSubject(ByteReader in) {
+        return new Subject(in.readString(), in.readString());
+    }
+
+    private static Times readTimes(ByteReader in) {
+        return new Times(in.readVarlong(), (double) in.readVarlong(), in.readVarlong());
+    }
+
+    private static Instant readInstant(ByteReader in) {
+        return Instant.ofEpochMilli(in.readVarlong());
+    }
+}

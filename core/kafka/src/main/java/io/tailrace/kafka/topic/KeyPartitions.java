@@ -1,0 +1,200 @@
+package io.tailrace.kafka.topic;
+
+import io.tailrace.kafka.client.ClientSettings;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.name.Topics;
+import io.tailrace.contract.record.Bytes;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.apache.kafka.clients.consumer.ConsumerConfig;
+import org.apache.kafka.clients.consumer.ConsumerPartitionAssignor;
+import org.apache.kafka.clients.consumer.CooperativeStickyAssignor;
+import org.apache.kafka.clients.consumer.RangeAssignor;
+import org.apache.kafka.clients.producer.Partitioner;
+import org.apache.kafka.clients.producer.Producer;
+import org.apache.kafka.clients.producer.ProducerConfig;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.Cluster;
+import org.apache.kafka.common.Configurable;
+import org.apache.kafka.common.PartitionInfo;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.utils.Utils;
+
+/**
+ * Maps record keys to partitions by the original partition count of Tailrace's own topics. Writers and consumer groups
+ * ignore partitions that were added later, so no key moves and the router's inputs stay co-partitioned with its stores.
+ * Immutable.
+ */
+public final class KeyPartitions {
+
+    /** The client setting that carries Tailrace's configuration to the plug-ins below. */
+    private static final String CONFIG_SETTING = "tailrace.key.partitions";
+
+    private final int count;
+    private final Set<String> configuredTopics;
+
+    /** Includes the topics of subscriptions that only other processes know. */
+    private final Pattern subscriptionTopicPattern;
+
+    /** Uses the count in {@code topics.partitions}, which {@link PartitionCountCheck} verifies at each start. */
+    public KeyPartitions(TailraceConfig config) {
+        Topics topics = config.topicNames();
+        this.count = config.topics().partitions();
+        this.configuredTopics = new TopicCatalog(topics, config.topics())
+                .routerTopics(config.subscriptionNames()).stream()
+                        .map(TopicSpec::name)
+                        .filter(name -> !name.equals(topics.auditFeed()) && !name.equals(topics.operations()))
+                        .collect(Collectors.toSet());
+        this.subscriptionTopicPattern = Pattern.compile(
+                Pattern.quote(config.namespace().value()) + "\\.(?!(raw|events|audit)\\.)[^.]+\\.(retry|redelivery)");
+    }
+
+    /** Returns the partition that Kafka's default partitioner chooses among {@code count} partitions. */
+    public static int partitionFor(byte[] key, int count) {
+        return Utils.toPositive(Utils.murmur2(key)) % count;
+    }
+
+    /** Returns a key that begins with the prefix and belongs to the given one of {@code count} partitions. */
+    public static byte[] keyFor(String prefix, int partition, int count) {
+        return IntStream.iterate(0, n -> n + 1)
+                .mapToObj(n -> Bytes.utf8(prefix + n).array())
+                .filter(key -> partitionFor(key, count) == partition)
+                .findFirst()
+                .orElseThrow();
+    }
+
+    /**
+     * Returns the original partition count for operator commands, whose {@code topics.partitions} is not verified.
+     *
+     * @param actual the current partition count of one of Tailrace's own topics
+     * @throws io.tailrace.contract.StartRefused while the namespace grows
+     */
+    public static int originalCount(TailraceConfig config, int actual) {
+        return PartitionHistory.read(config)
+                .requireReady()
+                .stored()
+                .map(stored -> Math.min(actual, stored.count()))
+                .orElse(actual);
+    }
+
+    /** False for a partition that was added to one of Tailrace's own topics. */
+    public boolean isUsed(TopicPartition partition) {
+        return partition.partition() < count || !isInternalTopic(partition.topic());
+    }
+
+    /** Sets the partition of a record for one of Tailrace's own topics. Returns other records unchanged. */
+    public ProducerRecord<byte[], byte[]> assign(ProducerRecord<byte[], byte[]> record, Producer<?, ?> producer) {
+        String topic = record.topic();
+        if (record.partition() != null || !isInternalTopic(topic)) {
+            return record;
+        }
+        // A route may lead to a smaller topic that is only named like a subscription's.
+        int used = configuredTopics.contains(topic)
+                ? count
+                : Math.min(count, producer.partitionsFor(topic).size());
+        int partition = record.key() == null ? 0 : partitionFor(record.key(), used);
+        return new ProducerRecord<>(
+                topic, partition, record.timestamp(), record.key(), record.value(), record.headers());
+    }
+
+    private boolean isInternalTopic(String topic) {
+        // Called for every record, and the suffix rules out nearly all destinations without the pattern.
+        boolean hasSuffix = topic.endsWith(".retry") || topic.endsWith(".redelivery");
+        return configuredTopics.contains(topic)
+                || (hasSuffix && subscriptionTopicPattern.matcher(topic).matches());
+    }
+
+    /** Makes a consumer use an assignor that calls {@link #withoutAddedPartitions}. */
+    public static void useAssignor(
+            Map<String, Object> settings, TailraceConfig config, Class<? extends ConsumerPartitionAssignor> assignor) {
+        settings.put(CONFIG_SETTING, config);
+        settings.put(ConsumerConfig.PARTITION_ASSIGNMENT_STRATEGY_CONFIG, assignor.getName());
+    }
+
+    /** Producer settings for an operator's command that writes keyed records to Tailrace's own topics. */
+    public static Map<String, Object> producerSettings(TailraceConfig config) {
+        Map<String, Object> settings = ClientSettings.producer(config.kafka());
+        settings.put(CONFIG_SETTING, config);
+        settings.put(ProducerConfig.PARTITIONER_CLASS_CONFIG, OriginalCountPartitioner.class);
+        return settings;
+    }
+
+    /** Returns the cluster metadata without the partitions that were added to Tailrace's own topics. */
+    public static Cluster withoutAddedPartitions(Cluster cluster, Map<String, ?> settings) {
+        KeyPartitions partitions = new KeyPartitions(config(settings));
+        List<PartitionInfo> used = cluster.topics().stream()
+                .flatMap(topic -> cluster.partitionsForTopic(topic).stream())
+                .filter(each -> partitions.isUsed(new TopicPartition(each.topic(), each.partition())))
+                .toList();
+        return new Cluster(
+                cluster.clusterResource().clusterId(),
+                cluster.nodes(),
+                used,
+                cluster.unauthorizedTopics(),
+                cluster.internalTopics());
+    }
+
+    private static TailraceConfig config(Map<String, ?> settings) {
+        return (TailraceConfig) Objects.requireNonNull(settings.get(CONFIG_SETTING));
+    }
+
+    /** Partitions records by key hash over a topic's original partition count. */
+    public static final class OriginalCountPartitioner implements Partitioner {
+        private final Map<Integer, Integer> originalByActual = new ConcurrentHashMap<>();
+        private Map<String, ?> settings = Map.of();
+
+        @Override
+        public void configure(Map<String, ?> configs) {
+            settings = configs;
+        }
+
+        @Override
+        public int partition(String topic, Object key, byte[] keyBytes, Object value, byte[] bytes, Cluster cluster) {
+            int used = originalByActual.computeIfAbsent(
+                    cluster.partitionCountForTopic(topic), actual -> originalCount(config(settings), actual));
+            return keyBytes == null ? 0 : partitionFor(keyBytes, used);
+        }
+
+        @Override
+        public void close() {}
+    }
+
+    /**
+     * Kafka's cooperative sticky assignor, ignoring added partitions. Keeps the protocol name, so members of release
+     * 0.1.0 can join.
+     */
+    public static final class OriginalCountStickyAssignor extends CooperativeStickyAssignor implements Configurable {
+        private Map<String, ?> settings = Map.of();
+
+        @Override
+        public void configure(Map<String, ?> configs) {
+            settings = configs;
+        }
+
+        @Override
+        public GroupAssignment assign(Cluster cluster, GroupSubscription members) {
+            return super.assign(withoutAddedPartitions(cluster, settings), members);
+        }
+    }
+
+    /** Kafka's range assignor, ignoring added partitions. Keeps the protocol name, so members of release 0.1.0 can join. */
+    public static final class OriginalCountRangeAssignor extends RangeAssignor implements Configurable {
+        private Map<String, ?> settings = Map.of();
+
+        @Override
+        public void configure(Map<String, ?> configs) {
+            settings = configs;
+        }
+
+        @Override
+        public GroupAssignment assign(Cluster cluster, GroupSubscription members) {
+            return super.assign(withoutAddedPartitions(cluster, settings), members);
+        }
+    }
+}

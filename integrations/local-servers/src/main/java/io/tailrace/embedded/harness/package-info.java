@@ -1,5 +1,0 @@
-/** Tools with which tests, proofs and benchmarks drive servers and child JVMs. They share no code with the product that they observe. */
-@NullMarked
-package io.tailrace.embedded.harness;
-
-import org.jspecify.annotations.NullMarked;
