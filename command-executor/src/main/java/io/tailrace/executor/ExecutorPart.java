@@ -1,5 +1,6 @@
 package io.tailrace.executor;
 
+import io.tailrace.executor.subscription.FormerNames;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.tailrace.kafka.client.BackgroundTasks;
 import io.tailrace.kafka.client.KafkaPropertiesValidator;

@@ -1,5 +1,8 @@
 package io.tailrace.executor;
 
+import io.tailrace.executor.subscription.FormerNames;
+import io.tailrace.executor.subscription.StoredStart;
+import io.tailrace.executor.subscription.SubscriptionTopics;
 import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.kafka.offsets.GroupProgress;
 import io.tailrace.kafka.offsets.OffsetCheckpoint;

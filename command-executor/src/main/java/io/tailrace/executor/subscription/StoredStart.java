@@ -1,4 +1,4 @@
-package io.tailrace.executor;
+package io.tailrace.executor.subscription;
 
 import io.tailrace.kafka.subscription.Enrollment.Span;
 import io.tailrace.contract.Deadline;
@@ -38,7 +38,7 @@ import org.slf4j.LoggerFactory;
  * <p>The table is written after Kafka, and read before it. So neither a crash nor a second executor can take a first start
  * for a loss.
  */
-final class StoredStart {
+public final class StoredStart {
 
     private static final Logger LOG = LoggerFactory.getLogger(StoredStart.class);
 
@@ -59,7 +59,7 @@ final class StoredStart {
     private Optional<UUID> scannedTo = Optional.empty();
     private long skipped;
 
-    StoredStart(TailraceConfig config, SubscriptionConfig subscription, Supplier<DataSource> pool, Clock clock) {
+    public StoredStart(TailraceConfig config, SubscriptionConfig subscription, Supplier<DataSource> pool, Clock clock) {
         this.config = config;
         this.subscription = subscription;
         this.pool = pool;
@@ -67,14 +67,14 @@ final class StoredStart {
     }
 
     /** A subscription that begins at the earliest event loses nothing without the table, so it does not wait. */
-    Optional<String> reasonToWait() throws SQLException {
+    public Optional<String> reasonToWait() throws SQLException {
         return subscription.from() == From.LATEST && !inTransaction(this::isUsable)
                 ? Optional.of(UNUSABLE)
                 : Optional.empty();
     }
 
     /** Returns the starts of all subscriptions; none if the table cannot be used. */
-    List<Start> readAll() throws SQLException {
+    public List<Start> readAll() throws SQLException {
         return inTransaction(table -> isUsable(table) ? table.read() : List.of());
     }
 
@@ -83,7 +83,7 @@ final class StoredStart {
      *
      * @return the starts by pattern, once all older events are skipped
      */
-    Optional<Map<String, Span>> restore() throws SQLException {
+    public Optional<Map<String, Span>> restore() throws SQLException {
         List<Start> starts = inTransaction(table -> {
             // A pattern that the table lacks begins now.
             for (String pattern : subscription.events()) {
@@ -119,13 +119,13 @@ final class StoredStart {
         return scannedTo.isEmpty();
     }
 
-    String progress() {
+    public String progress() {
         return "Kafka does not know it, so the outbox is searched for events from before its start; %d so far"
                 .formatted(skipped);
     }
 
     /** Copies the starts that Kafka has. Returns false if the database has failed, and the call must be repeated. */
-    boolean save(Map<String, Span> spans) {
+    public boolean save(Map<String, Span> spans) {
         try {
             isSaved = isSaved || inTransaction(table -> isUsable(table) && add(table, spans));
             return true;

@@ -1,4 +1,4 @@
-package io.tailrace.executor;
+package io.tailrace.executor.subscription;
 
 import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.kafka.offsets.GroupProgress;
@@ -26,7 +26,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Watches the topics of a subscription, and creates its own again if they are deleted. One thread only. */
-final class SubscriptionTopics implements AutoCloseable {
+public final class SubscriptionTopics implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(SubscriptionTopics.class);
 
@@ -43,7 +43,7 @@ final class SubscriptionTopics implements AutoCloseable {
 
     private boolean hasOnlyOwnOffsets;
 
-    SubscriptionTopics(TailraceConfig config, String subscription) {
+    public SubscriptionTopics(TailraceConfig config, String subscription) {
         this.config = config;
         this.view = new TopicView(config.kafka(), INTERVAL);
         TopicCatalog catalog = new TopicCatalog(config);
@@ -56,7 +56,7 @@ final class SubscriptionTopics implements AutoCloseable {
      *
      * @throws TopicAuthorizationException if this user may not describe one
      */
-    List<String> look(Admin admin, List<String> topics) {
+    public List<String> look(Admin admin, List<String> topics) {
         Set<String> names = new HashSet<>(topics);
         if (config.topics().autoCreate()) {
             own.forEach(spec -> names.add(spec.name()));
@@ -92,7 +92,7 @@ final class SubscriptionTopics implements AutoCloseable {
      * Deletes the offsets that a catch-up has left in other topics, for which Kafka's tools would show a growing lag.
      * Without the right to do so, they expire.
      */
-    void deleteOtherOffsets(Admin admin, String group, List<String> topics) {
+    public void deleteOtherOffsets(Admin admin, String group, List<String> topics) {
         if (hasOnlyOwnOffsets) {
             return;
         }
@@ -111,7 +111,7 @@ final class SubscriptionTopics implements AutoCloseable {
         }
     }
 
-    Duration untilNextLook() {
+    public Duration untilNextLook() {
         return view.untilNextLook();
     }
 

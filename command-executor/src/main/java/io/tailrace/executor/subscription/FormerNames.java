@@ -1,4 +1,4 @@
-package io.tailrace.executor;
+package io.tailrace.executor.subscription;
 
 import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.kafka.subscription.Enrollments;
@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
  * <p>A new name that waits stores nothing, so that a rename can still take it. It also leaves the executor ready, because
  * the rename needs the rolling update to stop the old name's executors.
  */
-final class FormerNames {
+public final class FormerNames {
 
     private static final Logger LOG = LoggerFactory.getLogger(FormerNames.class);
 
@@ -42,7 +42,7 @@ final class FormerNames {
     private boolean hasReportedRename;
 
     /** @param handled the subscriptions that have a handler or a webhook in this process */
-    FormerNames(TailraceConfig config, SubscriptionConfig subscription, List<String> handled) {
+    public FormerNames(TailraceConfig config, SubscriptionConfig subscription, List<String> handled) {
         this.config = config;
         this.subscription = subscription;
         // A name that was changed only in an annotation leaves the old name in the configuration, without a handler.
@@ -54,7 +54,7 @@ final class FormerNames {
      * Returns why a rename makes the subscription wait, if it does. An old name would repeat the new name's events, and
      * after half a rename the new name would repeat those of the old one.
      */
-    Optional<Health> awaitRename() {
+    public Optional<Health> awaitRename() {
         renames = new OperationsTopic(config).read(OperationsKey.RENAMED.prefix());
         String noted = renames.get(subscription.name());
         if (noted != null) {
@@ -78,7 +78,7 @@ final class FormerNames {
      * Call it before acting on what was read since {@link #awaitRename}. A rename writes its note first, so without a new
      * note no read has met half a rename.
      */
-    Optional<Health> awaitRenameAgain() {
+    public Optional<Health> awaitRenameAgain() {
         Map<String, String> before = renames;
         return awaitRename()
                 .or(() -> before.equals(renames)
@@ -91,7 +91,7 @@ final class FormerNames {
      *
      * @param stored the starts of all subscriptions
      */
-    Optional<Health> obstacleToBeginning(Admin admin, List<Start> stored) {
+    public Optional<Health> obstacleToBeginning(Admin admin, List<Start> stored) {
         if (subscription.from() == SubscriptionConfig.From.LATEST
                 || !config.stated().omitsFromOf(subscription.name())) {
             return Optional.empty();
