@@ -64,6 +64,8 @@ public final class ExecutorMetrics extends HandlerMetrics {
         OUTAGE,
         /** The connection was lost. */
         LOST,
+        /** The handler's transaction was rolled back, and a second claim stores its failure. */
+        UNSTAMPED,
         /** An external run has found its lease gone when it stamped its result. */
         FENCED
     }

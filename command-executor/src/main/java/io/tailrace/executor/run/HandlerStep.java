@@ -143,10 +143,10 @@ record HandlerStep(WorkerContext context, HandlerInvoker invoker, RowClaimer cla
         } else if (decision instanceof RowDecision.MarkDead) {
             turn.state().postponeStamp(decision);
             // Until the stamp, schedule_command takes the dying command for a waiting one.
-            turn.backOff(BackoffReason.LOST, 1);
+            turn.backOff(BackoffReason.UNSTAMPED, 1);
         } else {
             turn.state().postponeStamp(decision);
-            turn.backOff(BackoffReason.LOST);
+            turn.backOff(BackoffReason.UNSTAMPED);
         }
         return decision;
     }

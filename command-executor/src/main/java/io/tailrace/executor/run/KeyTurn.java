@@ -160,7 +160,7 @@ final class KeyTurn {
             // A commit becomes visible within milliseconds, unless it waits for a standby.
             case UNSEEN, EARLY -> Math.min(5 * factor, 1_000);
             // A row may break its connection on every run. It is then retried indefinitely and uses no attempt.
-            case LOST, OUTAGE -> Math.min(20 * factor, 5_000);
+            case LOST, UNSTAMPED, OUTAGE -> Math.min(20 * factor, 5_000);
         };
         backOff(reason, millis);
     }
