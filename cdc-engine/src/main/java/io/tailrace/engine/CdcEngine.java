@@ -1,10 +1,6 @@
 package io.tailrace.engine;
 
 import io.micrometer.core.instrument.MeterRegistry;
-import io.tailrace.kafka.client.KafkaPropertiesValidator;
-import io.tailrace.kafka.client.Shared;
-import io.tailrace.kafka.client.SharedKafka;
-import io.tailrace.kafka.history.HistoryRecorder;
 import io.tailrace.contract.Deadline;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.Part;
@@ -19,6 +15,10 @@ import io.tailrace.engine.source.SlotLease;
 import io.tailrace.engine.source.SlotMonitor;
 import io.tailrace.engine.source.SourceConnections;
 import io.tailrace.engine.source.SourceDatabase;
+import io.tailrace.kafka.client.KafkaPropertiesValidator;
+import io.tailrace.kafka.client.Shared;
+import io.tailrace.kafka.client.SharedKafka;
+import io.tailrace.kafka.history.HistoryRecorder;
 import java.sql.SQLException;
 import java.time.Clock;
 import java.time.Duration;

@@ -1,6 +1,5 @@
 package io.tailrace.engine;
 
-import io.tailrace.kafka.topic.PartitionHistory;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.engine.position.WalPosition;
 import io.tailrace.engine.preflight.PreflightCheck;
@@ -15,6 +14,7 @@ import io.tailrace.engine.recovery.RecoveryRequest;
 import io.tailrace.engine.source.CommitProbe;
 import io.tailrace.engine.source.SourceConnections;
 import io.tailrace.engine.source.SourceDatabase;
+import io.tailrace.kafka.topic.PartitionHistory;
 import java.sql.SQLException;
 import java.time.Clock;
 import java.time.Duration;

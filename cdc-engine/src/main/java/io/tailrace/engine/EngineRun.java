@@ -1,6 +1,5 @@
 package io.tailrace.engine;
 
-import io.tailrace.kafka.topic.RawCompression;
 import io.tailrace.contract.BackgroundLoop;
 import io.tailrace.contract.Deadline;
 import io.tailrace.contract.StartRefused;
@@ -34,6 +33,7 @@ import io.tailrace.engine.source.SlotLease;
 import io.tailrace.engine.source.SlotMonitor;
 import io.tailrace.engine.source.SourceDatabase;
 import io.tailrace.engine.source.SynchronousStandbys;
+import io.tailrace.kafka.topic.RawCompression;
 import io.tailrace.postgres.SessionPurpose;
 import io.tailrace.postgres.Sessions;
 import io.tailrace.postgres.StandbyNames;

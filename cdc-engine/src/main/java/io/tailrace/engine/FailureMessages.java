@@ -1,6 +1,5 @@
 package io.tailrace.engine;
 
-import io.tailrace.kafka.client.KafkaErrors;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.config.SourceConfig;
@@ -8,6 +7,7 @@ import io.tailrace.contract.failure.FailureKind;
 import io.tailrace.contract.failure.SqlStates;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.retry.ErrorDetails;
+import io.tailrace.kafka.client.KafkaErrors;
 import io.tailrace.postgres.ConnectFailure;
 import java.sql.SQLException;
 import java.util.Optional;

@@ -1,6 +1,5 @@
 package io.tailrace.engine;
 
-import io.tailrace.kafka.read.NewestPosition;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.engine.position.WalPosition;
@@ -10,6 +9,7 @@ import io.tailrace.engine.publish.RivalEngineCheck;
 import io.tailrace.engine.publish.StoredPosition;
 import io.tailrace.engine.source.SlotLease;
 import io.tailrace.engine.source.SourceConnections;
+import io.tailrace.kafka.read.NewestPosition;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;

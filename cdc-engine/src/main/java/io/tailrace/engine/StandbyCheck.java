@@ -1,6 +1,5 @@
 package io.tailrace.engine;
 
-import io.tailrace.kafka.client.KafkaErrors;
 import io.tailrace.contract.Daemons;
 import io.tailrace.contract.Deadline;
 import io.tailrace.contract.Health;
@@ -11,6 +10,7 @@ import io.tailrace.engine.preflight.PreflightCheck.Problem;
 import io.tailrace.engine.publish.EngineTopics;
 import io.tailrace.engine.publish.ExternalProducer;
 import io.tailrace.engine.source.SourceDatabase;
+import io.tailrace.kafka.client.KafkaErrors;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Objects;

@@ -3,12 +3,12 @@ package io.tailrace.engine;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import io.tailrace.kafka.history.Activity;
 import io.tailrace.contract.Health;
 import io.tailrace.engine.debezium.WalLocation;
 import io.tailrace.engine.publish.BatchPublisher;
 import io.tailrace.engine.publish.CaptureProgress;
 import io.tailrace.engine.source.SlotStats;
+import io.tailrace.kafka.history.Activity;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;

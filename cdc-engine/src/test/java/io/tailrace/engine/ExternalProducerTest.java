@@ -5,14 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import io.tailrace.kafka.client.ClientSettings;
-import io.tailrace.kafka.client.KafkaClients;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.engine.publish.BatchListener;
 import io.tailrace.engine.publish.ExternalProducer;
 import io.tailrace.engine.publish.RecordSink;
 import io.tailrace.engine.recovery.GapRecovery;
 import io.tailrace.engine.recovery.RecoveryRequest;
+import io.tailrace.kafka.client.ClientSettings;
+import io.tailrace.kafka.client.KafkaClients;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import java.sql.SQLException;

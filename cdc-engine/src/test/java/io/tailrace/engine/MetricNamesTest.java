@@ -3,9 +3,9 @@ package io.tailrace.engine;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import io.tailrace.kafka.history.Activity;
 import io.tailrace.contract.Health;
 import io.tailrace.engine.publish.CaptureProgress;
+import io.tailrace.kafka.history.Activity;
 import io.tailrace.testkit.MetricsReference;
 import java.time.Clock;
 import java.util.Optional;

@@ -6,13 +6,13 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.tailrace.kafka.topic.Horizon;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.RedactConfig;
 import io.tailrace.engine.publish.EngineTopics;
 import io.tailrace.engine.recovery.RecoveryReport;
 import io.tailrace.engine.recovery.RecoveryRequest;
 import io.tailrace.engine.recovery.RecoveryRequest.RecoveryMode;
+import io.tailrace.kafka.topic.Horizon;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import io.tailrace.testkit.TopicReader;

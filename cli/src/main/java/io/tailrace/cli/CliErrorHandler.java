@@ -1,7 +1,6 @@
 package io.tailrace.cli;
 
 import com.fasterxml.jackson.core.JacksonException;
-import io.tailrace.kafka.client.KafkaErrors;
 import io.tailrace.cli.output.ExitCodes;
 import io.tailrace.cli.output.ProgramName;
 import io.tailrace.cli.output.UsageError;
@@ -9,6 +8,7 @@ import io.tailrace.cli.output.VerbFailedException;
 import io.tailrace.contract.SafeText;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.SpellingSuggestion;
+import io.tailrace.kafka.client.KafkaErrors;
 import io.tailrace.localservers.EmbeddedStartException;
 import io.tailrace.operations.OperationFailedException;
 import io.tailrace.postgres.ConnectFailure;

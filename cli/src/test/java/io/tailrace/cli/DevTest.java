@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.sun.net.httpserver.HttpServer;
-import io.tailrace.kafka.client.AdminCalls;
-import io.tailrace.kafka.client.KafkaClients;
 import io.tailrace.cli.CliRunner.CliResult;
 import io.tailrace.cli.output.ExitCodes;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.kafka.client.AdminCalls;
+import io.tailrace.kafka.client.KafkaClients;
 import io.tailrace.localservers.LocalPorts;
 import io.tailrace.postgres.SessionPurpose;
 import io.tailrace.postgres.Sessions;

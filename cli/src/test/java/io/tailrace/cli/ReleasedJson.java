@@ -3,9 +3,9 @@ package io.tailrace.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.tailrace.cli.CliRunner.CliResult;
 import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.kafka.client.KafkaClients;
-import io.tailrace.cli.CliRunner.CliResult;
 import io.tailrace.runtime.config.ConfigFile;
 import io.tailrace.testkit.ReleasedNames;
 import io.tailrace.testkit.TcpProxy;

@@ -1,13 +1,13 @@
 package io.tailrace.executor;
 
 import io.micrometer.core.instrument.MeterRegistry;
-import io.tailrace.kafka.topic.FittedPart;
-import io.tailrace.kafka.topic.TopicDefaults;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.Part;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.metrics.ExecutorMetrics;
+import io.tailrace.kafka.topic.FittedPart;
+import io.tailrace.kafka.topic.TopicDefaults;
 import java.time.Clock;
 
 /**

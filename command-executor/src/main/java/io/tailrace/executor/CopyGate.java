@@ -1,8 +1,8 @@
 package io.tailrace.executor;
 
-import io.tailrace.kafka.read.NewestPosition;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.kafka.read.NewestPosition;
 import io.tailrace.postgres.CopyCheck;
 import java.sql.Connection;
 import java.sql.SQLException;

@@ -1,6 +1,5 @@
 package io.tailrace.executor;
 
-import io.tailrace.kafka.client.KafkaClients;
 import io.tailrace.contract.BackgroundLoop;
 import io.tailrace.contract.Deadline;
 import io.tailrace.contract.SafeText;
@@ -10,6 +9,7 @@ import io.tailrace.executor.claim.ScheduledName;
 import io.tailrace.executor.consumer.AnnouncedHandlers;
 import io.tailrace.executor.consumer.PeerDiscovery;
 import io.tailrace.executor.handler.Handlers;
+import io.tailrace.kafka.client.KafkaClients;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;

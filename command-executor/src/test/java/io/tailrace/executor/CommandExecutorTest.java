@@ -5,8 +5,6 @@ import static org.awaitility.Awaitility.await;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import io.tailrace.kafka.topic.PartitionHistory;
-import io.tailrace.kafka.topic.PartitionHistory.StoredCount;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.config.ConfigReader;
 import io.tailrace.contract.config.TailraceConfig;
@@ -14,6 +12,8 @@ import io.tailrace.contract.record.RecordKind;
 import io.tailrace.executor.handler.PayloadUnreadable;
 import io.tailrace.executor.handler.Result;
 import io.tailrace.executor.metrics.ExecutorMetrics;
+import io.tailrace.kafka.topic.PartitionHistory;
+import io.tailrace.kafka.topic.PartitionHistory.StoredCount;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import java.sql.Connection;

@@ -1,7 +1,7 @@
 package io.tailrace.executor;
 
-import io.tailrace.kafka.client.ClientSettings;
 import io.tailrace.executor.consumer.ExecutorConsumer;
+import io.tailrace.kafka.client.ClientSettings;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

@@ -2,10 +2,10 @@ package io.tailrace.executor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.kafka.topic.TopicCatalog;
-import io.tailrace.kafka.topic.TopicProvisioner;
 import io.tailrace.executor.consumer.ExecutorConsumer;
 import io.tailrace.executor.handler.Result;
+import io.tailrace.kafka.topic.TopicCatalog;
+import io.tailrace.kafka.topic.TopicProvisioner;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import java.util.List;

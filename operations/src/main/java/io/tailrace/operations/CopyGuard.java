@@ -1,7 +1,7 @@
 package io.tailrace.operations;
 
-import io.tailrace.kafka.read.NewestPosition;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.kafka.read.NewestPosition;
 import io.tailrace.postgres.CopyCheck;
 import java.sql.Connection;
 import java.sql.SQLException;

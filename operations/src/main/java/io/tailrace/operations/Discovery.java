@@ -1,14 +1,14 @@
 package io.tailrace.operations;
 
+import io.tailrace.contract.config.SubscriptionConfig;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.name.Topics;
 import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.kafka.client.ClientSettings;
 import io.tailrace.kafka.client.KafkaClients;
 import io.tailrace.kafka.client.KafkaErrors;
 import io.tailrace.kafka.topic.RecordedSubscriptions;
 import io.tailrace.kafka.topic.TopicDefaults;
-import io.tailrace.contract.config.SubscriptionConfig;
-import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.contract.name.Topics;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;

@@ -1,12 +1,12 @@
 package io.tailrace.operations;
 
-import io.tailrace.kafka.client.KafkaHeaders;
-import io.tailrace.kafka.deadletter.DeadLetterIds;
-import io.tailrace.kafka.read.CompactedTopicReader;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.name.OperationsKey;
 import io.tailrace.contract.record.Bytes;
+import io.tailrace.kafka.client.KafkaHeaders;
+import io.tailrace.kafka.deadletter.DeadLetterIds;
+import io.tailrace.kafka.read.CompactedTopicReader;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;

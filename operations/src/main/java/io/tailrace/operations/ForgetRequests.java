@@ -1,15 +1,15 @@
 package io.tailrace.operations;
 
-import io.tailrace.kafka.client.AdminCalls;
-import io.tailrace.kafka.client.KafkaClients;
-import io.tailrace.kafka.client.KafkaHeaders;
-import io.tailrace.kafka.topic.KeyPartitions;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.ControlAction;
 import io.tailrace.contract.record.RecordKind;
+import io.tailrace.kafka.client.AdminCalls;
+import io.tailrace.kafka.client.KafkaClients;
+import io.tailrace.kafka.client.KafkaHeaders;
+import io.tailrace.kafka.topic.KeyPartitions;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;

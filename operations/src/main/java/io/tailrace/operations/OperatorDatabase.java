@@ -1,7 +1,7 @@
 package io.tailrace.operations;
 
-import io.tailrace.kafka.client.FailureKinds;
 import io.tailrace.contract.config.SourceConfig;
+import io.tailrace.kafka.client.FailureKinds;
 import io.tailrace.postgres.ConnectFailure;
 import io.tailrace.postgres.SessionPurpose;
 import io.tailrace.postgres.Sessions;

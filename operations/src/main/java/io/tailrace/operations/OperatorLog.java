@@ -1,15 +1,15 @@
 package io.tailrace.operations;
 
-import io.tailrace.kafka.client.AdminCalls;
-import io.tailrace.kafka.client.KafkaClients;
-import io.tailrace.kafka.client.KafkaErrors;
-import io.tailrace.kafka.read.TopicFollower;
-import io.tailrace.kafka.topic.OperationsTopic;
 import io.tailrace.contract.Daemons;
 import io.tailrace.contract.SafeText;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.OperationsKey;
 import io.tailrace.contract.record.Bytes;
+import io.tailrace.kafka.client.AdminCalls;
+import io.tailrace.kafka.client.KafkaClients;
+import io.tailrace.kafka.client.KafkaErrors;
+import io.tailrace.kafka.read.TopicFollower;
+import io.tailrace.kafka.topic.OperationsTopic;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

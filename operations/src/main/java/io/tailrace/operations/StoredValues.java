@@ -1,8 +1,8 @@
 package io.tailrace.operations;
 
+import io.tailrace.contract.record.Bytes;
 import io.tailrace.kafka.store.ByteReader;
 import io.tailrace.kafka.store.UnusableStateException;
-import io.tailrace.contract.record.Bytes;
 import java.time.DateTimeException;
 import java.util.function.Function;
 import java.util.function.Supplier;

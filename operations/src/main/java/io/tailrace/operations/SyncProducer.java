@@ -1,14 +1,14 @@
 package io.tailrace.operations;
 
-import io.tailrace.kafka.client.AdminCalls;
-import io.tailrace.kafka.client.KafkaClients;
-import io.tailrace.kafka.client.WriteBudget;
-import io.tailrace.kafka.topic.KeyPartitions;
 import io.tailrace.contract.SafeText;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.OperationsKey;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Bytes;
+import io.tailrace.kafka.client.AdminCalls;
+import io.tailrace.kafka.client.KafkaClients;
+import io.tailrace.kafka.client.WriteBudget;
+import io.tailrace.kafka.topic.KeyPartitions;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

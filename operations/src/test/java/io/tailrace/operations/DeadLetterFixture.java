@@ -1,16 +1,16 @@
 package io.tailrace.operations;
 
-import io.tailrace.kafka.client.ClientSettings;
-import io.tailrace.kafka.client.KafkaClients;
-import io.tailrace.kafka.client.KafkaHeaders;
-import io.tailrace.kafka.topic.TopicCatalog;
-import io.tailrace.kafka.topic.TopicProvisioner;
 import io.tailrace.contract.config.ConfigReader;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Bytes;
+import io.tailrace.kafka.client.ClientSettings;
+import io.tailrace.kafka.client.KafkaClients;
+import io.tailrace.kafka.client.KafkaHeaders;
+import io.tailrace.kafka.topic.TopicCatalog;
+import io.tailrace.kafka.topic.TopicProvisioner;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

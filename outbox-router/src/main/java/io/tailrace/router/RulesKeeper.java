@@ -1,16 +1,16 @@
 package io.tailrace.router;
 
-import io.tailrace.kafka.client.KafkaErrors;
-import io.tailrace.kafka.topic.RecordedRules;
-import io.tailrace.kafka.topic.RecordedRules.Entries;
-import io.tailrace.kafka.topic.RecordedRules.RouterFile;
-import io.tailrace.kafka.topic.RouterRules;
 import io.tailrace.contract.BackgroundLoop;
 import io.tailrace.contract.Daemons;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.RouterConfig;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.kafka.client.KafkaErrors;
+import io.tailrace.kafka.topic.RecordedRules;
+import io.tailrace.kafka.topic.RecordedRules.Entries;
+import io.tailrace.kafka.topic.RecordedRules.RouterFile;
+import io.tailrace.kafka.topic.RouterRules;
 import io.tailrace.router.routing.ReloadableRoutes;
 import io.tailrace.router.routing.RoutingTable;
 import io.tailrace.router.streams.RouterGroupMembership;

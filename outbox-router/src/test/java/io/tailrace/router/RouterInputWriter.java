@@ -1,7 +1,5 @@
 package io.tailrace.router;
 
-import io.tailrace.kafka.client.KafkaClients;
-import io.tailrace.kafka.client.KafkaHeaders;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.name.Namespace;
@@ -9,6 +7,8 @@ import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Reason;
 import io.tailrace.contract.record.RecordKind;
+import io.tailrace.kafka.client.KafkaClients;
+import io.tailrace.kafka.client.KafkaHeaders;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.HashMap;

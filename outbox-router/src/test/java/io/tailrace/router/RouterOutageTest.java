@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import io.tailrace.kafka.topic.TopicCatalog;
-import io.tailrace.kafka.topic.TopicProvisioner;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.config.RoutesConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.retry.RetryPolicy;
+import io.tailrace.kafka.topic.TopicCatalog;
+import io.tailrace.kafka.topic.TopicProvisioner;
 import io.tailrace.router.topology.RouterTestConfigs;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;

@@ -1,6 +1,5 @@
 package io.tailrace.engine.mapping;
 
-import io.tailrace.kafka.topic.KeyPartitions;
 import io.tailrace.contract.config.RedactConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
@@ -15,6 +14,7 @@ import io.tailrace.engine.mapping.MappedChange.ChangeType;
 import io.tailrace.engine.source.MessageKeys;
 import io.tailrace.engine.source.MovedTables;
 import io.tailrace.engine.source.SourceDatabase;
+import io.tailrace.kafka.topic.KeyPartitions;
 import java.nio.charset.StandardCharsets;
 import java.util.IdentityHashMap;
 import java.util.List;

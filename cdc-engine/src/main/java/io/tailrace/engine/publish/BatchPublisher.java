@@ -1,9 +1,5 @@
 package io.tailrace.engine.publish;
 
-import io.tailrace.kafka.client.CommitPace;
-import io.tailrace.kafka.client.ProcessorLoad;
-import io.tailrace.kafka.client.Throttling.Traffic;
-import io.tailrace.kafka.client.WriteBudget;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
@@ -18,6 +14,10 @@ import io.tailrace.engine.mapping.RecordSizeLimit;
 import io.tailrace.engine.position.WalPosition;
 import io.tailrace.engine.preflight.RecoveryAdvice;
 import io.tailrace.engine.publish.BatchListener.PublishStep;
+import io.tailrace.kafka.client.CommitPace;
+import io.tailrace.kafka.client.ProcessorLoad;
+import io.tailrace.kafka.client.Throttling.Traffic;
+import io.tailrace.kafka.client.WriteBudget;
 import io.tailrace.postgres.format.Lsn;
 import java.time.Duration;
 import java.util.ArrayList;

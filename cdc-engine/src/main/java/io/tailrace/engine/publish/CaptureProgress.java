@@ -1,7 +1,7 @@
 package io.tailrace.engine.publish;
 
-import io.tailrace.kafka.client.Throttling;
 import io.tailrace.engine.source.SlotStats;
+import io.tailrace.kafka.client.Throttling;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;

@@ -1,10 +1,10 @@
 package io.tailrace.engine.publish;
 
+import io.tailrace.contract.config.KafkaConfig;
+import io.tailrace.contract.name.Topics;
 import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.kafka.client.KafkaClients;
 import io.tailrace.kafka.read.HangingTransaction;
-import io.tailrace.contract.config.KafkaConfig;
-import io.tailrace.contract.name.Topics;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;

@@ -1,5 +1,9 @@
 package io.tailrace.engine.publish;
 
+import io.tailrace.contract.BackgroundLoop;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.name.Topics;
+import io.tailrace.engine.position.WalPosition;
 import io.tailrace.kafka.client.ClientSettings;
 import io.tailrace.kafka.client.KafkaClients;
 import io.tailrace.kafka.client.MarkerBugCheck;
@@ -8,10 +12,6 @@ import io.tailrace.kafka.topic.PartitionCountCheck;
 import io.tailrace.kafka.topic.RawCompression;
 import io.tailrace.kafka.topic.TopicCatalog;
 import io.tailrace.kafka.topic.TopicProvisioner;
-import io.tailrace.contract.BackgroundLoop;
-import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.contract.name.Topics;
-import io.tailrace.engine.position.WalPosition;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

@@ -1,14 +1,14 @@
 package io.tailrace.engine.publish;
 
-import io.tailrace.kafka.client.AdminCalls;
-import io.tailrace.kafka.client.KafkaClients;
-import io.tailrace.kafka.client.KafkaErrors;
-import io.tailrace.kafka.read.CompactedTopicReader;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.engine.position.WalPosition;
+import io.tailrace.kafka.client.AdminCalls;
+import io.tailrace.kafka.client.KafkaClients;
+import io.tailrace.kafka.client.KafkaErrors;
+import io.tailrace.kafka.read.CompactedTopicReader;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;

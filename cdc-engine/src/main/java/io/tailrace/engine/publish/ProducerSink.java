@@ -1,11 +1,11 @@
 package io.tailrace.engine.publish;
 
+import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.kafka.client.ClientSettings;
 import io.tailrace.kafka.client.KafkaClients;
 import io.tailrace.kafka.client.KafkaTimeouts;
 import io.tailrace.kafka.client.Throttling.Traffic;
-import io.tailrace.contract.config.KafkaConfig;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

@@ -1,11 +1,11 @@
 package io.tailrace.engine.publish;
 
-import io.tailrace.kafka.client.KafkaHeaders;
-import io.tailrace.kafka.client.WriteBudget;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.engine.mapping.CapturedRecord;
 import io.tailrace.engine.position.WalPosition;
+import io.tailrace.kafka.client.KafkaHeaders;
+import io.tailrace.kafka.client.WriteBudget;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;

@@ -1,11 +1,11 @@
 package io.tailrace.engine.publish;
 
-import io.tailrace.kafka.read.NewestPosition;
 import io.tailrace.contract.Deadline;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.StopSignal;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.kafka.read.NewestPosition;
 import io.tailrace.postgres.CopyCheck;
 import io.tailrace.postgres.SessionPurpose;
 import io.tailrace.postgres.Sessions;

@@ -1,10 +1,10 @@
 package io.tailrace.engine.recovery;
 
-import io.tailrace.kafka.topic.Horizon;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.engine.position.WalPosition;
 import io.tailrace.engine.preflight.PreflightResult;
+import io.tailrace.kafka.topic.Horizon;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;

@@ -1,8 +1,5 @@
 package io.tailrace.engine.recovery;
 
-import io.tailrace.kafka.client.KafkaHeaders;
-import io.tailrace.kafka.read.CompactedTopicReader;
-import io.tailrace.kafka.read.TopicScanner;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
@@ -10,6 +7,9 @@ import io.tailrace.contract.record.RecordKind;
 import io.tailrace.engine.position.WalPosition;
 import io.tailrace.engine.position.WalPosition.ResourceIds;
 import io.tailrace.engine.source.TableTopicComparison;
+import io.tailrace.kafka.client.KafkaHeaders;
+import io.tailrace.kafka.read.CompactedTopicReader;
+import io.tailrace.kafka.read.TopicScanner;
 import java.sql.SQLException;
 import java.time.DateTimeException;
 import java.time.Duration;

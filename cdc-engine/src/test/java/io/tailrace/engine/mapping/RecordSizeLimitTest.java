@@ -2,10 +2,10 @@ package io.tailrace.engine.mapping;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.kafka.client.KafkaHeaders;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.Bytes;
+import io.tailrace.kafka.client.KafkaHeaders;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;

@@ -1,7 +1,5 @@
 package io.tailrace.cli.dev;
 
-import io.tailrace.kafka.topic.PipelineTopics;
-import io.tailrace.kafka.topic.TopicDefaults;
 import io.tailrace.cli.options.ConfigOption;
 import io.tailrace.cli.output.ExitCodes;
 import io.tailrace.cli.runtime.GracefulShutdown;
@@ -13,6 +11,8 @@ import io.tailrace.contract.Deadline;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.StopSignal;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.kafka.topic.PipelineTopics;
+import io.tailrace.kafka.topic.TopicDefaults;
 import io.tailrace.localservers.Directories;
 import io.tailrace.localservers.EmbeddedBroker;
 import io.tailrace.localservers.EmbeddedStartException;

@@ -1,6 +1,5 @@
 package io.tailrace.cli.dev;
 
-import io.tailrace.kafka.topic.PipelineTopics;
 import io.tailrace.cli.options.ConfigOption;
 import io.tailrace.cli.output.ExitCodes;
 import io.tailrace.cli.output.ProgramName;
@@ -16,6 +15,7 @@ import io.tailrace.cli.verbs.Verb;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.HttpConfig;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.kafka.topic.PipelineTopics;
 import io.tailrace.localservers.EmbeddedBroker;
 import io.tailrace.localservers.EmbeddedStartException;
 import io.tailrace.localservers.ServerPackage;

@@ -1,9 +1,9 @@
 package io.tailrace.cli.movein;
 
-import io.tailrace.kafka.topic.TopicDefaults;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.config.TopicsConfig;
+import io.tailrace.kafka.topic.TopicDefaults;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;

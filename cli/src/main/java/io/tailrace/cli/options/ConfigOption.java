@@ -1,11 +1,11 @@
 package io.tailrace.cli.options;
 
-import io.tailrace.kafka.client.ClientSettings;
-import io.tailrace.kafka.client.ReloadingCredentials;
 import io.tailrace.cli.output.ProgramName;
 import io.tailrace.cli.output.VerbFailedException;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.kafka.client.ClientSettings;
+import io.tailrace.kafka.client.ReloadingCredentials;
 import io.tailrace.operations.Discovery;
 import io.tailrace.operations.TypedText;
 import io.tailrace.runtime.config.ConfigFile;

@@ -1,5 +1,7 @@
 package io.tailrace.cli.options;
 
+import io.tailrace.contract.config.KafkaConfig;
+import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.kafka.client.ClientSettings;
 import io.tailrace.kafka.client.KafkaClients;
 import io.tailrace.kafka.client.KafkaErrors;
@@ -7,8 +9,6 @@ import io.tailrace.kafka.client.KafkaPropertiesValidator;
 import io.tailrace.kafka.client.ListenerProbe;
 import io.tailrace.kafka.client.PropertyProblem;
 import io.tailrace.kafka.client.RefusedLogins;
-import io.tailrace.contract.config.KafkaConfig;
-import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.postgres.ConnectFailure;
 import io.tailrace.postgres.SessionPurpose;
 import io.tailrace.postgres.Sessions;

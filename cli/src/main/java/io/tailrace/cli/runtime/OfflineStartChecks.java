@@ -1,12 +1,12 @@
 package io.tailrace.cli.runtime;
 
-import io.tailrace.kafka.client.KafkaPropertiesValidator;
-import io.tailrace.kafka.client.PropertyProblem;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.Problem;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.engine.debezium.DebeziumSettings;
 import io.tailrace.executor.ExecutorChecks;
+import io.tailrace.kafka.client.KafkaPropertiesValidator;
+import io.tailrace.kafka.client.PropertyProblem;
 import io.tailrace.postgres.SessionPurpose;
 import io.tailrace.postgres.Sessions;
 import io.tailrace.router.streams.RouterStateDirectory;

@@ -1,13 +1,13 @@
 package io.tailrace.cli.scripts;
 
+import io.tailrace.contract.Plural;
+import io.tailrace.contract.config.InboundConfig;
+import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.kafka.history.HistoryTopic;
 import io.tailrace.kafka.offsets.OffsetJournal;
 import io.tailrace.kafka.topic.RawCompression;
 import io.tailrace.kafka.topic.TopicCatalog;
 import io.tailrace.kafka.topic.TopicSpec;
-import io.tailrace.contract.Plural;
-import io.tailrace.contract.config.InboundConfig;
-import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.router.topology.RouterTopology;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,15 +1,15 @@
 package io.tailrace.cli.topics;
 
-import io.tailrace.kafka.client.Shared;
-import io.tailrace.kafka.client.SharedKafka;
-import io.tailrace.kafka.topic.Horizon;
-import io.tailrace.kafka.topic.PartitionHistory.State;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.engine.EngineOperations;
 import io.tailrace.engine.PositionGuard;
 import io.tailrace.engine.position.WalPosition;
+import io.tailrace.kafka.client.Shared;
+import io.tailrace.kafka.client.SharedKafka;
+import io.tailrace.kafka.topic.Horizon;
+import io.tailrace.kafka.topic.PartitionHistory.State;
 import io.tailrace.operations.topics.ClusterCopy;
 import io.tailrace.operations.topics.NewCluster;
 import io.tailrace.operations.topics.OldCluster;

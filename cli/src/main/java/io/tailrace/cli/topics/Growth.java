@@ -1,5 +1,11 @@
 package io.tailrace.cli.topics;
 
+import io.tailrace.contract.Plural;
+import io.tailrace.contract.StartRefused;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.name.OperationsKey;
+import io.tailrace.engine.PositionGuard;
+import io.tailrace.engine.position.WalPosition;
 import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.kafka.offsets.TopicLosses;
 import io.tailrace.kafka.topic.OperationsTopic;
@@ -7,12 +13,6 @@ import io.tailrace.kafka.topic.PartitionHistory;
 import io.tailrace.kafka.topic.PartitionHistory.EarlierCount;
 import io.tailrace.kafka.topic.PartitionHistory.StoredCount;
 import io.tailrace.kafka.topic.TopicGeneration;
-import io.tailrace.contract.Plural;
-import io.tailrace.contract.StartRefused;
-import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.contract.name.OperationsKey;
-import io.tailrace.engine.PositionGuard;
-import io.tailrace.engine.position.WalPosition;
 import io.tailrace.operations.replay.DeadLetterAdmin;
 import io.tailrace.operations.replay.job.ReplayJobs;
 import io.tailrace.operations.topics.AddedPartitions;

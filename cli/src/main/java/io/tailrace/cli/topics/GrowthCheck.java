@@ -1,10 +1,10 @@
 package io.tailrace.cli.topics;
 
+import io.tailrace.contract.StartRefused;
+import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.kafka.topic.PartitionCountCheck;
 import io.tailrace.kafka.topic.TopicCatalog;
 import io.tailrace.kafka.topic.TopicSpec;
-import io.tailrace.contract.StartRefused;
-import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.operations.topics.Inventory;
 import java.util.HashSet;
 import java.util.List;

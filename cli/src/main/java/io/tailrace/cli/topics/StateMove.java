@@ -1,10 +1,10 @@
 package io.tailrace.cli.topics;
 
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.record.Bytes;
 import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.kafka.read.TopicScanner;
 import io.tailrace.kafka.store.UnusableStateException;
-import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.contract.record.Bytes;
 import io.tailrace.operations.topics.RecordMover;
 import io.tailrace.router.state.StateSplit;
 import io.tailrace.router.state.StateSplit.Store;

@@ -1,6 +1,5 @@
 package io.tailrace.cli.verbs;
 
-import io.tailrace.kafka.topic.Horizon;
 import io.tailrace.cli.options.ServerProbe;
 import io.tailrace.cli.options.SingleSourceOption;
 import io.tailrace.cli.output.ExitCodes;
@@ -9,6 +8,7 @@ import io.tailrace.cli.output.UsageError;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.kafka.topic.Horizon;
 import io.tailrace.operations.CopyGuard;
 import java.io.PrintWriter;
 import java.time.Instant;

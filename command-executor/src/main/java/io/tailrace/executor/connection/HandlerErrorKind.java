@@ -1,8 +1,8 @@
 package io.tailrace.executor.connection;
 
-import io.tailrace.kafka.client.FailureKinds;
 import io.tailrace.contract.failure.FailureKind;
 import io.tailrace.contract.failure.SqlStates;
+import io.tailrace.kafka.client.FailureKinds;
 import java.sql.SQLException;
 import java.sql.SQLTransientException;
 import java.util.List;

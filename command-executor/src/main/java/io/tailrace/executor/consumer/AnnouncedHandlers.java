@@ -1,6 +1,5 @@
 package io.tailrace.executor.consumer;
 
-import io.tailrace.kafka.topic.OperationsTopic;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.OperationsKey;
 import io.tailrace.executor.handler.ExternalContext;
@@ -8,6 +7,7 @@ import io.tailrace.executor.handler.ExternalHandler;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.handler.Result;
 import io.tailrace.executor.handler.Versions;
+import io.tailrace.kafka.topic.OperationsTopic;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

@@ -1,12 +1,12 @@
 package io.tailrace.executor.consumer;
 
-import io.tailrace.kafka.offsets.OffsetMetadata;
 import io.tailrace.contract.Deadline;
 import io.tailrace.executor.metrics.ExecutorMetrics;
 import io.tailrace.executor.queue.KeyedWorkerPool;
 import io.tailrace.executor.queue.OffsetTracker;
 import io.tailrace.executor.queue.PartitionAssignment;
 import io.tailrace.executor.queue.QueueMemoryBudget;
+import io.tailrace.kafka.offsets.OffsetMetadata;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;

@@ -1,10 +1,10 @@
 package io.tailrace.executor.consumer;
 
+import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.kafka.offsets.TopicLosses;
 import io.tailrace.kafka.topic.TopicSnapshot;
 import io.tailrace.kafka.topic.TopicView;
-import io.tailrace.contract.config.TailraceConfig;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;

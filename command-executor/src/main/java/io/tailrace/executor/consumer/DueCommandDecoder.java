@@ -1,6 +1,5 @@
 package io.tailrace.executor.consumer;
 
-import io.tailrace.kafka.client.KafkaHeaders;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
@@ -10,6 +9,7 @@ import io.tailrace.contract.record.Place;
 import io.tailrace.contract.record.RecordKind;
 import io.tailrace.executor.claim.ClaimRequest;
 import io.tailrace.executor.queue.DueRecord;
+import io.tailrace.kafka.client.KafkaHeaders;
 import java.util.HashSet;
 import java.util.Optional;
 import java.util.OptionalLong;

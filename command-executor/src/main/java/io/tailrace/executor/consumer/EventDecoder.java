@@ -1,7 +1,5 @@
 package io.tailrace.executor.consumer;
 
-import io.tailrace.kafka.client.KafkaHeaders;
-import io.tailrace.kafka.topic.PartitionHistory;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.header.CommitTime;
 import io.tailrace.contract.header.EncodedHeaders;
@@ -19,6 +17,8 @@ import io.tailrace.executor.claim.CustomHeaders;
 import io.tailrace.executor.claim.EventContent;
 import io.tailrace.executor.claim.EventContent.RawMetadata;
 import io.tailrace.executor.queue.DueRecord;
+import io.tailrace.kafka.client.KafkaHeaders;
+import io.tailrace.kafka.topic.PartitionHistory;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.UUID;

@@ -1,13 +1,5 @@
 package io.tailrace.executor.consumer;
 
-import io.tailrace.kafka.client.AdminCalls;
-import io.tailrace.kafka.client.ClientSettings;
-import io.tailrace.kafka.client.KafkaErrors;
-import io.tailrace.kafka.client.KafkaTimeouts;
-import io.tailrace.kafka.client.RestingConsumer;
-import io.tailrace.kafka.read.ConsumerPositions;
-import io.tailrace.kafka.topic.KeyPartitions;
-import io.tailrace.kafka.topic.PartitionCountCheck;
 import io.tailrace.contract.BackgroundLoop;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.Health.State;
@@ -18,6 +10,14 @@ import io.tailrace.executor.metrics.ExecutorMetrics;
 import io.tailrace.executor.queue.KeyedWorkerPool;
 import io.tailrace.executor.queue.PartitionAssignment;
 import io.tailrace.executor.queue.QueueMemoryBudget;
+import io.tailrace.kafka.client.AdminCalls;
+import io.tailrace.kafka.client.ClientSettings;
+import io.tailrace.kafka.client.KafkaErrors;
+import io.tailrace.kafka.client.KafkaTimeouts;
+import io.tailrace.kafka.client.RestingConsumer;
+import io.tailrace.kafka.read.ConsumerPositions;
+import io.tailrace.kafka.topic.KeyPartitions;
+import io.tailrace.kafka.topic.PartitionCountCheck;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;

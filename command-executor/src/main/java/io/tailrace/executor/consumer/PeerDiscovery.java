@@ -1,8 +1,5 @@
 package io.tailrace.executor.consumer;
 
-import io.tailrace.kafka.client.AdminCalls;
-import io.tailrace.kafka.client.BackgroundTasks;
-import io.tailrace.kafka.client.KafkaClients;
 import io.tailrace.contract.BackgroundLoop;
 import io.tailrace.contract.Deadline;
 import io.tailrace.contract.config.TailraceConfig;
@@ -14,6 +11,9 @@ import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.metrics.ExecutorMetrics;
 import io.tailrace.executor.metrics.ExecutorMetrics.Outcome;
 import io.tailrace.executor.queue.DueRecord;
+import io.tailrace.kafka.client.AdminCalls;
+import io.tailrace.kafka.client.BackgroundTasks;
+import io.tailrace.kafka.client.KafkaClients;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

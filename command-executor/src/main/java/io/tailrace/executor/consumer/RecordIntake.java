@@ -1,6 +1,5 @@
 package io.tailrace.executor.consumer;
 
-import io.tailrace.kafka.client.ProcessorLoad;
 import io.tailrace.executor.metrics.ExecutorMetrics;
 import io.tailrace.executor.queue.DueRecord;
 import io.tailrace.executor.queue.FloodWatch;
@@ -8,6 +7,7 @@ import io.tailrace.executor.queue.KeyedWorkerPool;
 import io.tailrace.executor.queue.OffsetTracker;
 import io.tailrace.executor.queue.PartitionAssignment;
 import io.tailrace.executor.queue.QueuedRecord;
+import io.tailrace.kafka.client.ProcessorLoad;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;

@@ -1,8 +1,5 @@
 package io.tailrace.executor.consumer;
 
-import io.tailrace.kafka.client.KafkaHeaders;
-import io.tailrace.kafka.store.ByteReader;
-import io.tailrace.kafka.store.ByteWriter;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.PayloadForm;
@@ -10,6 +7,9 @@ import io.tailrace.contract.record.Place;
 import io.tailrace.executor.queue.DueRecord;
 import io.tailrace.executor.queue.Flow;
 import io.tailrace.executor.queue.QueuedRecord;
+import io.tailrace.kafka.client.KafkaHeaders;
+import io.tailrace.kafka.store.ByteReader;
+import io.tailrace.kafka.store.ByteWriter;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;

@@ -1,12 +1,12 @@
 package io.tailrace.executor.consumer;
 
+import io.tailrace.contract.StartRefused;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.name.OperationsKey;
 import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.kafka.offsets.GroupOffsetInitializer;
 import io.tailrace.kafka.offsets.OffsetMetadata;
 import io.tailrace.kafka.topic.OperationsTopic;
-import io.tailrace.contract.StartRefused;
-import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.contract.name.OperationsKey;
 import java.time.Clock;
 import java.util.HashMap;
 import java.util.List;

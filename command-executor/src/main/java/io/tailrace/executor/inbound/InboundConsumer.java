@@ -1,9 +1,9 @@
 package io.tailrace.executor.inbound;
 
-import io.tailrace.kafka.client.ClientSettings;
-import io.tailrace.kafka.client.KafkaClients;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.executor.inbound.InboundTable.Position;
+import io.tailrace.kafka.client.ClientSettings;
+import io.tailrace.kafka.client.KafkaClients;
 import java.lang.reflect.Method;
 import java.time.Duration;
 import java.util.Arrays;

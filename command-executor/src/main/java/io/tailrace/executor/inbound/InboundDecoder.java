@@ -1,6 +1,5 @@
 package io.tailrace.executor.inbound;
 
-import io.tailrace.kafka.client.KafkaHeaders;
 import io.tailrace.contract.config.InboundConfig;
 import io.tailrace.contract.config.RecordTemplate;
 import io.tailrace.contract.config.RoutesConfig;
@@ -18,6 +17,7 @@ import io.tailrace.contract.route.RoutePattern;
 import io.tailrace.contract.route.TopicTemplate;
 import io.tailrace.executor.inbound.Arrival.Kind;
 import io.tailrace.executor.inbound.Envelope.Form;
+import io.tailrace.kafka.client.KafkaHeaders;
 import java.nio.ByteBuffer;
 import java.time.Instant;
 import java.util.LinkedHashMap;

@@ -1,14 +1,14 @@
 package io.tailrace.executor.inbound;
 
+import io.tailrace.contract.BackgroundLoop;
+import io.tailrace.contract.config.SubscriptionConfig;
+import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.kafka.client.ClientSettings;
 import io.tailrace.kafka.client.KafkaClients;
 import io.tailrace.kafka.client.KafkaErrors;
 import io.tailrace.kafka.offsets.GroupOffsetInitializer;
 import io.tailrace.kafka.offsets.RouterGroup;
-import io.tailrace.contract.BackgroundLoop;
-import io.tailrace.contract.config.SubscriptionConfig;
-import io.tailrace.contract.config.TailraceConfig;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;

@@ -1,8 +1,6 @@
 package io.tailrace.executor.inbound;
 
 import io.micrometer.core.instrument.MeterRegistry;
-import io.tailrace.kafka.client.KafkaErrors;
-import io.tailrace.kafka.topic.TopicSchemaStore;
 import io.tailrace.contract.BackgroundLoop;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.StartRefused;
@@ -14,6 +12,8 @@ import io.tailrace.contract.format.Formats;
 import io.tailrace.contract.format.RegistrySettings;
 import io.tailrace.contract.format.RegistryUnavailableException;
 import io.tailrace.executor.inbound.InboundDecoder.EncodedValues;
+import io.tailrace.kafka.client.KafkaErrors;
+import io.tailrace.kafka.topic.TopicSchemaStore;
 import io.tailrace.postgres.AdvisoryLocks;
 import io.tailrace.postgres.SessionPurpose;
 import io.tailrace.postgres.Sessions;

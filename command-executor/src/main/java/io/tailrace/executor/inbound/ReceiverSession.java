@@ -1,7 +1,5 @@
 package io.tailrace.executor.inbound;
 
-import io.tailrace.kafka.client.FailureKinds;
-import io.tailrace.kafka.client.KafkaErrors;
 import io.tailrace.contract.Deadline;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.format.RegistryUnavailableException;
@@ -10,6 +8,8 @@ import io.tailrace.contract.record.InboundOutcome;
 import io.tailrace.executor.inbound.InboundStatus.Outcome;
 import io.tailrace.executor.inbound.InboundTable.Position;
 import io.tailrace.executor.inbound.KafkaWatch.View;
+import io.tailrace.kafka.client.FailureKinds;
+import io.tailrace.kafka.client.KafkaErrors;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;

@@ -1,6 +1,5 @@
 package io.tailrace.executor.inbound;
 
-import io.tailrace.kafka.client.KafkaErrors;
 import io.tailrace.contract.Deadline;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.executor.consumer.PartitionBarriers;
@@ -8,6 +7,7 @@ import io.tailrace.executor.inbound.InboundStartTable.Start;
 import io.tailrace.executor.inbound.InboundTable.Position;
 import io.tailrace.executor.inbound.KafkaWatch.Topic;
 import io.tailrace.executor.inbound.KafkaWatch.View;
+import io.tailrace.kafka.client.KafkaErrors;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;

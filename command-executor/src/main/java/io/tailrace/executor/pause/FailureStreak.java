@@ -1,7 +1,7 @@
 package io.tailrace.executor.pause;
 
-import io.tailrace.kafka.client.FailureKinds;
 import io.tailrace.contract.failure.FailureKind;
+import io.tailrace.kafka.client.FailureKinds;
 
 /**
  * Detects when a periodic task starts and stops failing, so that each change is logged once. It ignores database

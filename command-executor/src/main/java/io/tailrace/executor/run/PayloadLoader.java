@@ -1,8 +1,5 @@
 package io.tailrace.executor.run;
 
-import io.tailrace.kafka.read.RawEventFetcher;
-import io.tailrace.kafka.read.RawEventFetcher.Location;
-import io.tailrace.kafka.read.RecordFetcher;
 import io.tailrace.contract.config.ContractsConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.event.StoredEvent;
@@ -12,6 +9,9 @@ import io.tailrace.contract.redact.Secrets;
 import io.tailrace.executor.claim.Claim;
 import io.tailrace.executor.claim.CustomHeaders;
 import io.tailrace.executor.claim.EventContent;
+import io.tailrace.kafka.read.RawEventFetcher;
+import io.tailrace.kafka.read.RawEventFetcher.Location;
+import io.tailrace.kafka.read.RecordFetcher;
 import io.tailrace.postgres.CorrectionTable;
 import io.tailrace.postgres.CorrectionTable.Correction;
 import io.tailrace.postgres.outbox.OutboxReader;

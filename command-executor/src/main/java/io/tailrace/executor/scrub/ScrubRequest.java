@@ -1,6 +1,5 @@
 package io.tailrace.executor.scrub;
 
-import io.tailrace.kafka.client.KafkaHeaders;
 import io.tailrace.contract.header.Addresses;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
@@ -11,6 +10,7 @@ import io.tailrace.contract.record.RecordKind;
 import io.tailrace.contract.redact.SecretPaths;
 import io.tailrace.contract.redact.Secrets;
 import io.tailrace.executor.scrub.ScrubTable.RowReference;
+import io.tailrace.kafka.client.KafkaHeaders;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;

@@ -1,5 +1,9 @@
 package io.tailrace.executor.scrub;
 
+import io.tailrace.contract.BackgroundLoop;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.redact.Secrets;
+import io.tailrace.executor.metrics.ExecutorMetrics;
 import io.tailrace.kafka.client.ClientSettings;
 import io.tailrace.kafka.client.KafkaClients;
 import io.tailrace.kafka.client.KafkaErrors;
@@ -8,10 +12,6 @@ import io.tailrace.kafka.client.Shared;
 import io.tailrace.kafka.client.SharedKafka;
 import io.tailrace.kafka.read.ConsumerPositions;
 import io.tailrace.kafka.topic.KeyPartitions;
-import io.tailrace.contract.BackgroundLoop;
-import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.contract.redact.Secrets;
-import io.tailrace.executor.metrics.ExecutorMetrics;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.InstantSource;

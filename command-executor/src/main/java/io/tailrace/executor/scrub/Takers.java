@@ -1,14 +1,14 @@
 package io.tailrace.executor.scrub;
 
-import io.tailrace.kafka.subscription.CatchUp;
-import io.tailrace.kafka.subscription.Enrollment;
-import io.tailrace.kafka.subscription.Enrollments;
-import io.tailrace.kafka.topic.RecordedSubscriptions;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.RowName;
 import io.tailrace.contract.route.RoutePattern;
 import io.tailrace.executor.scrub.ScrubRequest.Delivery;
+import io.tailrace.kafka.subscription.CatchUp;
+import io.tailrace.kafka.subscription.Enrollment;
+import io.tailrace.kafka.subscription.Enrollments;
+import io.tailrace.kafka.topic.RecordedSubscriptions;
 import io.tailrace.postgres.SubscriptionStartTable;
 import java.sql.Connection;
 import java.sql.SQLException;

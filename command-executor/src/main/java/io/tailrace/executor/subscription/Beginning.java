@@ -1,5 +1,10 @@
 package io.tailrace.executor.subscription;
 
+import io.tailrace.contract.config.RetentionConfig;
+import io.tailrace.contract.config.SubscriptionConfig;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.route.RoutePattern;
+import io.tailrace.executor.consumer.SubscriptionOffsets;
 import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.kafka.subscription.CatchUp;
 import io.tailrace.kafka.subscription.Enrollment;
@@ -7,11 +12,6 @@ import io.tailrace.kafka.subscription.Enrollment.Span;
 import io.tailrace.kafka.subscription.Enrollments;
 import io.tailrace.kafka.topic.TopicCatalog;
 import io.tailrace.kafka.topic.TopicProvisioner;
-import io.tailrace.contract.config.RetentionConfig;
-import io.tailrace.contract.config.SubscriptionConfig;
-import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.contract.route.RoutePattern;
-import io.tailrace.executor.consumer.SubscriptionOffsets;
 import java.time.Clock;
 import java.time.Instant;
 import java.util.Comparator;

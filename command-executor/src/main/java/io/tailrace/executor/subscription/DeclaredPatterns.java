@@ -1,8 +1,8 @@
 package io.tailrace.executor.subscription;
 
-import io.tailrace.kafka.subscription.Enrollment;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.route.RoutePattern;
+import io.tailrace.kafka.subscription.Enrollment;
 import java.sql.SQLException;
 import java.time.Clock;
 import java.time.Duration;

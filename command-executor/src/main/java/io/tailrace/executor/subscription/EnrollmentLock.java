@@ -1,8 +1,8 @@
 package io.tailrace.executor.subscription;
 
+import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.kafka.subscription.Enrollment;
 import io.tailrace.kafka.subscription.Enrollments;
-import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.postgres.Sql;
 import java.sql.Connection;
 import java.sql.SQLException;

@@ -1,14 +1,14 @@
 package io.tailrace.executor.subscription;
 
-import io.tailrace.kafka.client.AdminCalls;
-import io.tailrace.kafka.subscription.Enrollments;
-import io.tailrace.kafka.topic.OperationsTopic;
-import io.tailrace.kafka.topic.RecordedSubscriptions;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.OperationsKey;
 import io.tailrace.contract.route.RoutePattern;
+import io.tailrace.kafka.client.AdminCalls;
+import io.tailrace.kafka.subscription.Enrollments;
+import io.tailrace.kafka.topic.OperationsTopic;
+import io.tailrace.kafka.topic.RecordedSubscriptions;
 import io.tailrace.postgres.SubscriptionStartTable.Start;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,11 +1,11 @@
 package io.tailrace.executor.subscription;
 
-import io.tailrace.kafka.client.AdminCalls;
-import io.tailrace.kafka.subscription.Enrollment;
-import io.tailrace.kafka.topic.OperationsTopic;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.OperationsKey;
 import io.tailrace.contract.route.RoutePattern;
+import io.tailrace.kafka.client.AdminCalls;
+import io.tailrace.kafka.subscription.Enrollment;
+import io.tailrace.kafka.topic.OperationsTopic;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -1,5 +1,12 @@
 package io.tailrace.executor.subscription;
 
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.header.HeaderName;
+import io.tailrace.contract.header.Headers;
+import io.tailrace.contract.record.Place;
+import io.tailrace.contract.record.RecordKind;
+import io.tailrace.executor.consumer.EventDecoder;
+import io.tailrace.executor.consumer.SubscriptionOffsets;
 import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.kafka.client.KafkaHeaders;
 import io.tailrace.kafka.offsets.GroupProgress;
@@ -8,13 +15,6 @@ import io.tailrace.kafka.subscription.CatchUp;
 import io.tailrace.kafka.subscription.SubscriptionInput;
 import io.tailrace.kafka.subscription.WithheldEvents;
 import io.tailrace.kafka.topic.PartitionHistory;
-import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.contract.header.HeaderName;
-import io.tailrace.contract.header.Headers;
-import io.tailrace.contract.record.Place;
-import io.tailrace.contract.record.RecordKind;
-import io.tailrace.executor.consumer.EventDecoder;
-import io.tailrace.executor.consumer.SubscriptionOffsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;

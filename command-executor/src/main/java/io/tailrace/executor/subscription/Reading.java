@@ -1,9 +1,9 @@
 package io.tailrace.executor.subscription;
 
+import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.kafka.subscription.CatchUp;
 import io.tailrace.kafka.subscription.Enrollment;
 import io.tailrace.kafka.subscription.SubscriptionInput;
-import io.tailrace.contract.config.TailraceConfig;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

@@ -1,5 +1,9 @@
 package io.tailrace.executor.subscription;
 
+import io.tailrace.contract.Deadline;
+import io.tailrace.contract.Health;
+import io.tailrace.contract.StopSignal;
+import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.kafka.offsets.GroupOffsetInitializer;
 import io.tailrace.kafka.offsets.GroupProgress;
 import io.tailrace.kafka.offsets.OffsetCheckpoint;
@@ -7,10 +11,6 @@ import io.tailrace.kafka.offsets.RouterGroup;
 import io.tailrace.kafka.subscription.Enrollment;
 import io.tailrace.kafka.subscription.Enrollments;
 import io.tailrace.kafka.topic.RecordedRules;
-import io.tailrace.contract.Deadline;
-import io.tailrace.contract.Health;
-import io.tailrace.contract.StopSignal;
-import io.tailrace.contract.config.TailraceConfig;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

@@ -1,10 +1,10 @@
 package io.tailrace.executor.subscription;
 
-import io.tailrace.kafka.subscription.Enrollment.Span;
 import io.tailrace.contract.Deadline;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.SubscriptionConfig.From;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.kafka.subscription.Enrollment.Span;
 import io.tailrace.postgres.Commits;
 import io.tailrace.postgres.SubscriptionStartTable;
 import io.tailrace.postgres.SubscriptionStartTable.Start;

@@ -1,5 +1,7 @@
 package io.tailrace.executor.subscription;
 
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.executor.consumer.SubscriptionOffsets;
 import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.kafka.offsets.GroupProgress;
 import io.tailrace.kafka.topic.PartitionHistory;
@@ -8,8 +10,6 @@ import io.tailrace.kafka.topic.TopicProvisioner;
 import io.tailrace.kafka.topic.TopicSnapshot;
 import io.tailrace.kafka.topic.TopicSpec;
 import io.tailrace.kafka.topic.TopicView;
-import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.executor.consumer.SubscriptionOffsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -39,7 +39,7 @@ public final class SubscriptionTopics implements AutoCloseable {
     private final List<TopicSpec> own;
 
     /** The hash of each topic's id; set before the topic is consumed. Any thread may read it. */
-    final Map<String, String> idHashes = new ConcurrentHashMap<>();
+    public final Map<String, String> idHashes = new ConcurrentHashMap<>();
 
     private boolean hasOnlyOwnOffsets;
 

@@ -1,11 +1,5 @@
 package io.tailrace.executor.subscription;
 
-import io.tailrace.kafka.client.AdminCalls;
-import io.tailrace.kafka.subscription.CatchUp;
-import io.tailrace.kafka.subscription.Enrollment.Span;
-import io.tailrace.kafka.topic.OperationsTopic;
-import io.tailrace.kafka.topic.RecordedDestinations;
-import io.tailrace.kafka.topic.RecordedRules;
 import io.tailrace.contract.config.RoutesConfig;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
@@ -13,6 +7,12 @@ import io.tailrace.contract.name.OperationsKey;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.route.RoutePattern;
 import io.tailrace.executor.consumer.SubscriptionOffsets;
+import io.tailrace.kafka.client.AdminCalls;
+import io.tailrace.kafka.subscription.CatchUp;
+import io.tailrace.kafka.subscription.Enrollment.Span;
+import io.tailrace.kafka.topic.OperationsTopic;
+import io.tailrace.kafka.topic.RecordedDestinations;
+import io.tailrace.kafka.topic.RecordedRules;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;

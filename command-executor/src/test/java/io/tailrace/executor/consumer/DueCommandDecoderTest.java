@@ -2,13 +2,13 @@ package io.tailrace.executor.consumer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.kafka.client.KafkaHeaders;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.name.Namespace;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Place;
 import io.tailrace.executor.queue.DueRecord;
+import io.tailrace.kafka.client.KafkaHeaders;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;

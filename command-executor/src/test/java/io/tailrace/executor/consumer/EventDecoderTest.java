@@ -2,10 +2,6 @@ package io.tailrace.executor.consumer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.kafka.client.KafkaHeaders;
-import io.tailrace.kafka.topic.KeyPartitions;
-import io.tailrace.kafka.topic.PartitionHistory;
-import io.tailrace.kafka.topic.PartitionHistory.EarlierCount;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.header.EncodedHeaders;
 import io.tailrace.contract.header.HeaderName;
@@ -17,6 +13,10 @@ import io.tailrace.contract.record.Place;
 import io.tailrace.contract.record.RecordKind;
 import io.tailrace.executor.claim.EventContent;
 import io.tailrace.executor.queue.DueRecord;
+import io.tailrace.kafka.client.KafkaHeaders;
+import io.tailrace.kafka.topic.KeyPartitions;
+import io.tailrace.kafka.topic.PartitionHistory;
+import io.tailrace.kafka.topic.PartitionHistory.EarlierCount;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;

@@ -2,8 +2,6 @@ package io.tailrace.executor.consumer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.kafka.client.KafkaHeaders;
-import io.tailrace.kafka.topic.PartitionHistory;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
@@ -13,6 +11,8 @@ import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.PayloadForm;
 import io.tailrace.executor.queue.DueRecord;
 import io.tailrace.executor.queue.QueuedRecord;
+import io.tailrace.kafka.client.KafkaHeaders;
+import io.tailrace.kafka.topic.PartitionHistory;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;

@@ -2,11 +2,11 @@ package io.tailrace.executor.consumer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.executor.ExecutorTestConfigs;
 import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.kafka.client.ClientSettings;
 import io.tailrace.kafka.client.KafkaClients;
-import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.executor.ExecutorTestConfigs;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import java.time.Duration;

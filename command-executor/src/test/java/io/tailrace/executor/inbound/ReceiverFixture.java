@@ -5,15 +5,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import io.tailrace.kafka.client.ClientSettings;
-import io.tailrace.kafka.client.KafkaClients;
-import io.tailrace.kafka.offsets.RouterGroup;
 import io.tailrace.contract.config.ConfigReader;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.format.Decoded;
 import io.tailrace.contract.format.RegistryUnavailableException;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.record.Bytes;
+import io.tailrace.kafka.client.ClientSettings;
+import io.tailrace.kafka.client.KafkaClients;
+import io.tailrace.kafka.offsets.RouterGroup;
 import io.tailrace.localservers.harness.SqlRunner;
 import io.tailrace.schema.Ownership;
 import io.tailrace.schema.Schema;

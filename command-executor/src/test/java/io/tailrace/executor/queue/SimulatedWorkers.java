@@ -2,13 +2,13 @@ package io.tailrace.executor.queue;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.kafka.offsets.OffsetMetadata;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Place;
 import io.tailrace.executor.claim.ClaimRequest;
 import io.tailrace.executor.queue.ReadyKeys.Turn;
+import io.tailrace.kafka.offsets.OffsetMetadata;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;

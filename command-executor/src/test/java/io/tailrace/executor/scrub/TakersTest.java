@@ -2,10 +2,10 @@ package io.tailrace.executor.scrub;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.kafka.subscription.CatchUp;
-import io.tailrace.kafka.subscription.Enrollment;
 import io.tailrace.contract.route.OnDeadLetter;
 import io.tailrace.executor.scrub.ScrubRequest.Delivery;
+import io.tailrace.kafka.subscription.CatchUp;
+import io.tailrace.kafka.subscription.Enrollment;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

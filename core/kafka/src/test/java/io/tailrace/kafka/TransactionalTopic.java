@@ -2,9 +2,9 @@ package io.tailrace.kafka;
 
 import static org.awaitility.Awaitility.await;
 
+import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.kafka.client.ClientSettings;
-import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.testkit.Stack;
 import java.time.Duration;
 import java.util.Map;

@@ -2,7 +2,6 @@ package io.tailrace.connect;
 
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
-import io.tailrace.kafka.topic.FittedPart;
 import io.tailrace.contract.Daemons;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.Part;
@@ -15,6 +14,7 @@ import io.tailrace.engine.EngineHooks;
 import io.tailrace.engine.publish.BatchListener;
 import io.tailrace.engine.publish.ExternalProducer;
 import io.tailrace.engine.publish.RecordSink;
+import io.tailrace.kafka.topic.FittedPart;
 import io.tailrace.runtime.parts.PartLibraries;
 import java.time.Clock;
 import java.time.Duration;

@@ -1,10 +1,10 @@
 package io.tailrace.connect;
 
+import io.tailrace.contract.StartRefused;
+import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.kafka.client.KafkaClients;
 import io.tailrace.kafka.client.KafkaErrors;
-import io.tailrace.contract.StartRefused;
-import io.tailrace.contract.config.KafkaConfig;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

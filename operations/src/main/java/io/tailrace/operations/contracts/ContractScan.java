@@ -1,15 +1,15 @@
 package io.tailrace.operations.contracts;
 
-import io.tailrace.kafka.client.KafkaHeaders;
-import io.tailrace.kafka.read.ScanLimit;
-import io.tailrace.kafka.read.ScanResult;
-import io.tailrace.kafka.read.TopicScanner;
 import io.tailrace.contract.Deadline;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.CommitTime;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.Bytes;
+import io.tailrace.kafka.client.KafkaHeaders;
+import io.tailrace.kafka.read.ScanLimit;
+import io.tailrace.kafka.read.ScanResult;
+import io.tailrace.kafka.read.TopicScanner;
 import io.tailrace.operations.OperationFailedException;
 import java.time.Duration;
 import java.time.Instant;

@@ -1,7 +1,5 @@
 package io.tailrace.operations.deadletter;
 
-import io.tailrace.kafka.deadletter.DeadLetterIds;
-import io.tailrace.kafka.read.CompactedTopicReader.LatestRecord;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.name.Topics;
@@ -10,6 +8,8 @@ import io.tailrace.contract.record.FailureStage;
 import io.tailrace.contract.record.PayloadForm;
 import io.tailrace.contract.record.Place;
 import io.tailrace.contract.record.Reason;
+import io.tailrace.kafka.deadletter.DeadLetterIds;
+import io.tailrace.kafka.read.CompactedTopicReader.LatestRecord;
 import io.tailrace.operations.OperatorDatabase;
 import java.time.Instant;
 import java.util.List;

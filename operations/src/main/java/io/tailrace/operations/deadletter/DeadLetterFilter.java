@@ -1,7 +1,7 @@
 package io.tailrace.operations.deadletter;
 
-import io.tailrace.kafka.deadletter.DeadLetterIds;
 import io.tailrace.contract.name.NamePattern;
+import io.tailrace.kafka.deadletter.DeadLetterIds;
 import io.tailrace.operations.OperationFailedException;
 import io.tailrace.operations.TimeWindow;
 import io.tailrace.operations.TypedText;

@@ -1,11 +1,11 @@
 package io.tailrace.operations.deadletter;
 
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.record.Bytes;
 import io.tailrace.kafka.deadletter.DeadLetterIds;
 import io.tailrace.kafka.deadletter.DeadLetterLog;
 import io.tailrace.kafka.read.CompactedTopicReader.LatestRecord;
 import io.tailrace.kafka.read.TopicFollower;
-import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.contract.record.Bytes;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;

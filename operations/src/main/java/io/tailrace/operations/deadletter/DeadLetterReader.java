@@ -1,11 +1,11 @@
 package io.tailrace.operations.deadletter;
 
+import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.kafka.deadletter.DeadLetterIds;
 import io.tailrace.kafka.deadletter.DeadLetterLog;
 import io.tailrace.kafka.read.CompactedTopicReader;
 import io.tailrace.kafka.read.CompactedTopicReader.LatestRecord;
 import io.tailrace.kafka.read.RecordFetcher;
-import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.operations.deadletter.DeadLetterCatalog.Group;
 import java.time.Duration;
 import java.time.Instant;

@@ -1,5 +1,7 @@
 package io.tailrace.operations.deadletter;
 
+import io.tailrace.contract.config.KafkaConfig;
+import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.kafka.client.ClientSettings;
 import io.tailrace.kafka.client.KafkaClients;
@@ -7,8 +9,6 @@ import io.tailrace.kafka.deadletter.DeadLetterLog;
 import io.tailrace.kafka.read.ScanLimit;
 import io.tailrace.kafka.read.ScanResult;
 import io.tailrace.kafka.read.TopicScanner;
-import io.tailrace.contract.config.KafkaConfig;
-import io.tailrace.contract.config.TailraceConfig;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;

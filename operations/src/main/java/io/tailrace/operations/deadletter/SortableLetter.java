@@ -1,7 +1,7 @@
 package io.tailrace.operations.deadletter;
 
-import io.tailrace.kafka.deadletter.DeadLetterLog;
 import io.tailrace.contract.record.Place;
+import io.tailrace.kafka.deadletter.DeadLetterLog;
 import java.util.Comparator;
 import java.util.List;
 

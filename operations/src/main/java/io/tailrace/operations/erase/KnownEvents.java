@@ -1,14 +1,14 @@
 package io.tailrace.operations.erase;
 
+import io.tailrace.contract.config.InboundConfig;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.header.HeaderName;
+import io.tailrace.contract.header.Headers;
 import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.kafka.client.KafkaHeaders;
 import io.tailrace.kafka.read.TopicScanner;
 import io.tailrace.kafka.topic.PartitionHistory;
 import io.tailrace.kafka.topic.RecordedDestinations;
-import io.tailrace.contract.config.InboundConfig;
-import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.contract.header.HeaderName;
-import io.tailrace.contract.header.Headers;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;

@@ -1,14 +1,14 @@
 package io.tailrace.operations.erase;
 
+import io.tailrace.contract.Deadline;
+import io.tailrace.contract.StopSignal;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.name.Topics;
 import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.kafka.client.KafkaClients;
 import io.tailrace.kafka.offsets.GroupProgress;
 import io.tailrace.kafka.read.ScanLimit;
 import io.tailrace.kafka.read.TopicScanner;
-import io.tailrace.contract.Deadline;
-import io.tailrace.contract.StopSignal;
-import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.contract.name.Topics;
 import io.tailrace.operations.OperatorDatabase;
 import io.tailrace.operations.progress.EngineProgress;
 import java.time.Duration;

@@ -1,10 +1,10 @@
 package io.tailrace.operations.erase;
 
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.name.Topics;
 import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.kafka.client.KafkaClients;
 import io.tailrace.kafka.topic.RecordedDestinations;
-import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.contract.name.Topics;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;

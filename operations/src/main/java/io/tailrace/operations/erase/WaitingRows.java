@@ -1,15 +1,15 @@
 package io.tailrace.operations.erase;
 
-import io.tailrace.kafka.read.CompactedTopicReader;
-import io.tailrace.kafka.store.LaneKey;
-import io.tailrace.kafka.store.RowState;
-import io.tailrace.kafka.store.StoredRow;
-import io.tailrace.kafka.store.StoredRowPrefix;
 import io.tailrace.contract.SafeText;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.kafka.read.CompactedTopicReader;
+import io.tailrace.kafka.store.LaneKey;
+import io.tailrace.kafka.store.RowState;
+import io.tailrace.kafka.store.StoredRow;
+import io.tailrace.kafka.store.StoredRowPrefix;
 import io.tailrace.operations.ShellText;
 import io.tailrace.operations.StoredValues;
 import io.tailrace.operations.deadletter.DeadLetter;

@@ -1,12 +1,12 @@
 package io.tailrace.operations.history;
 
-import io.tailrace.kafka.history.Report;
-import io.tailrace.kafka.history.Resolution;
 import io.tailrace.contract.history.Incident;
 import io.tailrace.contract.history.OutcomeCounts;
 import io.tailrace.contract.history.Reporter;
 import io.tailrace.contract.history.Subject;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.kafka.history.Report;
+import io.tailrace.kafka.history.Resolution;
 import io.tailrace.operations.TimeWindow;
 import io.tailrace.operations.history.History.Interval;
 import java.time.Duration;

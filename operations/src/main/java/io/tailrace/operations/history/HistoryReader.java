@@ -1,5 +1,9 @@
 package io.tailrace.operations.history;
 
+import io.tailrace.contract.Plural;
+import io.tailrace.contract.config.KafkaConfig;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.history.Reporter;
 import io.tailrace.kafka.client.ClientSettings;
 import io.tailrace.kafka.client.KafkaErrors;
 import io.tailrace.kafka.history.HistoryTopic;
@@ -8,10 +12,6 @@ import io.tailrace.kafka.history.Resolution;
 import io.tailrace.kafka.read.ScanLimit;
 import io.tailrace.kafka.read.TopicScanner;
 import io.tailrace.kafka.topic.TopicDefaults;
-import io.tailrace.contract.Plural;
-import io.tailrace.contract.config.KafkaConfig;
-import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.contract.history.Reporter;
 import io.tailrace.operations.TimeWindow;
 import java.time.Clock;
 import java.time.Duration;

@@ -1,9 +1,9 @@
 package io.tailrace.operations.history;
 
-import io.tailrace.kafka.history.Report;
 import io.tailrace.contract.history.Reporter;
 import io.tailrace.contract.history.Subject;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.kafka.history.Report;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;

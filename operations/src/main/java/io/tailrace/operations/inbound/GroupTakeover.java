@@ -1,7 +1,7 @@
 package io.tailrace.operations.inbound;
 
-import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.contract.StartRefused;
+import io.tailrace.kafka.client.AdminCalls;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

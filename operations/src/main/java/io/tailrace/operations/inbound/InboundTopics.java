@@ -1,11 +1,11 @@
 package io.tailrace.operations.inbound;
 
-import io.tailrace.kafka.client.ClientSettings;
-import io.tailrace.kafka.read.ScanLimit;
-import io.tailrace.kafka.read.TopicScanner;
 import io.tailrace.contract.config.InboundConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.record.InboundOutcome;
+import io.tailrace.kafka.client.ClientSettings;
+import io.tailrace.kafka.read.ScanLimit;
+import io.tailrace.kafka.read.TopicScanner;
 import io.tailrace.operations.OperatorDatabase;
 import io.tailrace.operations.RecordCounts;
 import io.tailrace.operations.inbound.InboundTopic.Condition;

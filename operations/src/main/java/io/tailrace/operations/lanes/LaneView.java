@@ -1,11 +1,11 @@
 package io.tailrace.operations.lanes;
 
+import io.tailrace.contract.record.Place;
 import io.tailrace.kafka.read.ScanLimit;
 import io.tailrace.kafka.read.TopicScanner;
 import io.tailrace.kafka.store.LaneKey;
 import io.tailrace.kafka.store.RowState;
 import io.tailrace.kafka.store.StoredRowPrefix;
-import io.tailrace.contract.record.Place;
 import io.tailrace.operations.OperationFailedException;
 import io.tailrace.operations.StoredValues;
 import java.util.Collections;

@@ -1,10 +1,10 @@
 package io.tailrace.operations.progress;
 
-import io.tailrace.kafka.client.KafkaHeaders;
-import io.tailrace.kafka.offsets.PartitionBacklog;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.RecordKind;
+import io.tailrace.kafka.client.KafkaHeaders;
+import io.tailrace.kafka.offsets.PartitionBacklog;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.Optional;

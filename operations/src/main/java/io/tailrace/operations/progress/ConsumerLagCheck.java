@@ -1,5 +1,9 @@
 package io.tailrace.operations.progress;
 
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.header.HeaderName;
+import io.tailrace.contract.header.Headers;
+import io.tailrace.contract.name.Topics;
 import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.kafka.client.KafkaClients;
 import io.tailrace.kafka.client.KafkaHeaders;
@@ -9,10 +13,6 @@ import io.tailrace.kafka.read.RecordFetcher;
 import io.tailrace.kafka.read.ScanLimit;
 import io.tailrace.kafka.read.TopicScanner;
 import io.tailrace.kafka.topic.PartitionHistory;
-import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.contract.header.HeaderName;
-import io.tailrace.contract.header.Headers;
-import io.tailrace.contract.name.Topics;
 import io.tailrace.operations.OperatorDatabase;
 import java.time.Duration;
 import java.util.ArrayList;

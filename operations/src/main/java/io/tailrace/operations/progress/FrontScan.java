@@ -1,8 +1,8 @@
 package io.tailrace.operations.progress;
 
-import io.tailrace.kafka.offsets.PartitionBacklog;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
+import io.tailrace.kafka.offsets.PartitionBacklog;
 import io.tailrace.operations.OperatorDatabase;
 import java.util.ArrayList;
 import java.util.Collections;

@@ -1,5 +1,11 @@
 package io.tailrace.operations.progress;
 
+import io.tailrace.contract.Deadline;
+import io.tailrace.contract.config.KafkaConfig;
+import io.tailrace.contract.config.SubscriptionConfig;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.name.Topics;
+import io.tailrace.contract.record.Bytes;
 import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.kafka.client.ClientSettings;
 import io.tailrace.kafka.client.KafkaHeaders;
@@ -10,12 +16,6 @@ import io.tailrace.kafka.read.ScanLimit;
 import io.tailrace.kafka.read.ScanResult;
 import io.tailrace.kafka.read.TopicScanner;
 import io.tailrace.kafka.subscription.Enrollment;
-import io.tailrace.contract.Deadline;
-import io.tailrace.contract.config.KafkaConfig;
-import io.tailrace.contract.config.SubscriptionConfig;
-import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.contract.name.Topics;
-import io.tailrace.contract.record.Bytes;
 import io.tailrace.postgres.format.PositionJson;
 import java.time.Clock;
 import java.time.Duration;

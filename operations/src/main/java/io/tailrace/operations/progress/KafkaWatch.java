@@ -1,13 +1,13 @@
 package io.tailrace.operations.progress;
 
-import io.tailrace.kafka.client.AdminCalls;
-import io.tailrace.kafka.client.KafkaClients;
-import io.tailrace.kafka.client.KafkaErrors;
-import io.tailrace.kafka.topic.TopicRisks;
 import io.tailrace.contract.Daemons;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.kafka.client.AdminCalls;
+import io.tailrace.kafka.client.KafkaClients;
+import io.tailrace.kafka.client.KafkaErrors;
+import io.tailrace.kafka.topic.TopicRisks;
 import io.tailrace.operations.OperationFailedException;
 import io.tailrace.operations.OperatorDatabase;
 import io.tailrace.operations.inbound.InboundTopic;

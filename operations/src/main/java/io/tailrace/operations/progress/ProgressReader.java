@@ -1,8 +1,8 @@
 package io.tailrace.operations.progress;
 
+import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.kafka.client.KafkaClients;
 import io.tailrace.kafka.read.TopicScanner;
-import io.tailrace.contract.config.TailraceConfig;
 import java.time.Clock;
 import java.time.Duration;
 import org.apache.kafka.clients.admin.Admin;

@@ -1,5 +1,10 @@
 package io.tailrace.operations.progress;
 
+import io.tailrace.contract.Deadline;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.header.HeaderName;
+import io.tailrace.contract.name.Topics;
+import io.tailrace.contract.route.OnDeadLetter;
 import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.kafka.client.KafkaHeaders;
 import io.tailrace.kafka.offsets.GroupProgress;
@@ -13,11 +18,6 @@ import io.tailrace.kafka.subscription.CatchUp;
 import io.tailrace.kafka.subscription.Enrollment;
 import io.tailrace.kafka.subscription.Enrollments;
 import io.tailrace.kafka.subscription.SubscriptionInput;
-import io.tailrace.contract.Deadline;
-import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.contract.header.HeaderName;
-import io.tailrace.contract.name.Topics;
-import io.tailrace.contract.route.OnDeadLetter;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;

@@ -1,8 +1,5 @@
 package io.tailrace.operations.reconcile;
 
-import io.tailrace.kafka.deadletter.DiscardLog;
-import io.tailrace.kafka.offsets.TopicLosses;
-import io.tailrace.kafka.subscription.WithheldEvents;
 import io.tailrace.contract.config.ContractsConfig;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
@@ -11,6 +8,9 @@ import io.tailrace.contract.format.Contracts;
 import io.tailrace.contract.header.Received;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.kafka.deadletter.DiscardLog;
+import io.tailrace.kafka.offsets.TopicLosses;
+import io.tailrace.kafka.subscription.WithheldEvents;
 import io.tailrace.operations.NamedSql;
 import io.tailrace.operations.OperationFailedException;
 import io.tailrace.operations.OperatorDatabase;

@@ -1,8 +1,8 @@
 package io.tailrace.operations.rename;
 
-import io.tailrace.kafka.topic.OperationsTopic;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.OperationsKey;
+import io.tailrace.kafka.topic.OperationsTopic;
 import java.util.Map;
 import java.util.stream.Stream;
 

@@ -1,5 +1,11 @@
 package io.tailrace.operations.rename;
 
+import io.tailrace.contract.StartRefused;
+import io.tailrace.contract.config.SubscriptionConfig;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.header.HeaderName;
+import io.tailrace.contract.name.OperationsKey;
+import io.tailrace.contract.route.RoutePattern;
 import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.kafka.client.KafkaClients;
 import io.tailrace.kafka.offsets.SubscriptionRecords;
@@ -12,12 +18,6 @@ import io.tailrace.kafka.topic.RecordedSubscriptions;
 import io.tailrace.kafka.topic.TopicCatalog;
 import io.tailrace.kafka.topic.TopicDefaults;
 import io.tailrace.kafka.topic.TopicProvisioner;
-import io.tailrace.contract.StartRefused;
-import io.tailrace.contract.config.SubscriptionConfig;
-import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.contract.header.HeaderName;
-import io.tailrace.contract.name.OperationsKey;
-import io.tailrace.contract.route.RoutePattern;
 import io.tailrace.operations.OperatorDatabase;
 import io.tailrace.operations.StoredValues;
 import io.tailrace.operations.lanes.LaneView;

@@ -1,8 +1,5 @@
 package io.tailrace.operations.replay;
 
-import io.tailrace.kafka.client.AdminCalls;
-import io.tailrace.kafka.client.KafkaClients;
-import io.tailrace.kafka.subscription.Enrollment;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
@@ -10,6 +7,9 @@ import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.PayloadForm;
 import io.tailrace.contract.redact.SecretPaths;
+import io.tailrace.kafka.client.AdminCalls;
+import io.tailrace.kafka.client.KafkaClients;
+import io.tailrace.kafka.subscription.Enrollment;
 import io.tailrace.operations.CopyGuard;
 import io.tailrace.operations.NamedSql;
 import io.tailrace.operations.OperatorDatabase;

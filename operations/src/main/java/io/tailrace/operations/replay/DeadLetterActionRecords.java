@@ -1,8 +1,5 @@
 package io.tailrace.operations.replay;
 
-import io.tailrace.kafka.client.KafkaHeaders;
-import io.tailrace.kafka.deadletter.DeadLetterIds;
-import io.tailrace.kafka.deadletter.DiscardLog;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
@@ -13,6 +10,9 @@ import io.tailrace.contract.record.ControlAction;
 import io.tailrace.contract.record.PayloadForm;
 import io.tailrace.contract.record.RecordKind;
 import io.tailrace.contract.redact.Secrets;
+import io.tailrace.kafka.client.KafkaHeaders;
+import io.tailrace.kafka.deadletter.DeadLetterIds;
+import io.tailrace.kafka.deadletter.DiscardLog;
 import io.tailrace.operations.SyncProducer;
 import io.tailrace.operations.deadletter.DeadLetter;
 import io.tailrace.operations.replay.Replay.OperatorRequest;

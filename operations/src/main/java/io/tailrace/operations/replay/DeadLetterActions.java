@@ -1,8 +1,8 @@
 package io.tailrace.operations.replay;
 
-import io.tailrace.kafka.deadletter.DiscardLog;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.kafka.deadletter.DiscardLog;
 import io.tailrace.operations.OperationFailedException;
 import io.tailrace.operations.deadletter.DeadLetter;
 import io.tailrace.operations.deadletter.DeadLetterFilter;

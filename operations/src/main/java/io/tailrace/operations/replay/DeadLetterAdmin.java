@@ -1,10 +1,10 @@
 package io.tailrace.operations.replay;
 
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.name.Topics;
 import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.kafka.client.KafkaClients;
 import io.tailrace.kafka.read.RecordFetcher;
-import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.contract.name.Topics;
 import io.tailrace.operations.CopyGuard;
 import io.tailrace.operations.OperationFailedException;
 import io.tailrace.operations.deadletter.DeadLetter;

@@ -1,11 +1,11 @@
 package io.tailrace.operations.replay;
 
-import io.tailrace.kafka.deadletter.DeadLetterIds;
-import io.tailrace.kafka.store.LaneKey;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.kafka.deadletter.DeadLetterIds;
+import io.tailrace.kafka.store.LaneKey;
 import io.tailrace.operations.OperatorDatabase;
 import io.tailrace.operations.WorkTable;
 import io.tailrace.operations.deadletter.DeadLetter;

@@ -1,10 +1,10 @@
 package io.tailrace.operations.replay;
 
+import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.kafka.client.FailureKinds;
 import io.tailrace.kafka.client.KafkaClients;
 import io.tailrace.kafka.client.WriteBudget;
 import io.tailrace.kafka.deadletter.DeadLetterLog;
-import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.operations.OperationFailedException;
 import io.tailrace.operations.deadletter.DeadLetter;
 import io.tailrace.operations.replay.Replay.ActionReport;

@@ -1,7 +1,7 @@
 package io.tailrace.operations.replay;
 
-import io.tailrace.kafka.read.RecordFetcher;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.kafka.read.RecordFetcher;
 import io.tailrace.operations.deadletter.DeadLetter;
 import io.tailrace.operations.deadletter.DeadLetterFilter;
 import io.tailrace.operations.deadletter.DeadLetterReader;

@@ -1,5 +1,13 @@
 package io.tailrace.operations.replay;
 
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.header.CommitTime;
+import io.tailrace.contract.header.HeaderName;
+import io.tailrace.contract.header.Headers;
+import io.tailrace.contract.name.Topics;
+import io.tailrace.contract.record.Bytes;
+import io.tailrace.contract.record.Place;
+import io.tailrace.contract.record.RecordKind;
 import io.tailrace.kafka.client.KafkaClients;
 import io.tailrace.kafka.client.KafkaHeaders;
 import io.tailrace.kafka.deadletter.DeadLetterIds;
@@ -11,14 +19,6 @@ import io.tailrace.kafka.store.StoredRowPrefix;
 import io.tailrace.kafka.topic.Horizon;
 import io.tailrace.kafka.topic.KeyPartitions;
 import io.tailrace.kafka.topic.PartitionHistory;
-import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.contract.header.CommitTime;
-import io.tailrace.contract.header.HeaderName;
-import io.tailrace.contract.header.Headers;
-import io.tailrace.contract.name.Topics;
-import io.tailrace.contract.record.Bytes;
-import io.tailrace.contract.record.Place;
-import io.tailrace.contract.record.RecordKind;
 import io.tailrace.operations.deadletter.DeadLetter;
 import io.tailrace.operations.lanes.LaneView;
 import io.tailrace.operations.lanes.LaneView.Location;

@@ -1,11 +1,5 @@
 package io.tailrace.operations.replay;
 
-import io.tailrace.kafka.client.KafkaClients;
-import io.tailrace.kafka.read.RawEventFetcher;
-import io.tailrace.kafka.read.RawEventFetcher.Location;
-import io.tailrace.kafka.topic.TopicCatalog;
-import io.tailrace.kafka.topic.TopicDefaults;
-import io.tailrace.kafka.topic.TopicProvisioner;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.ContractsConfig;
 import io.tailrace.contract.config.SourceConfig;
@@ -21,6 +15,12 @@ import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.PayloadForm;
 import io.tailrace.contract.record.Reason;
 import io.tailrace.contract.redact.Secrets;
+import io.tailrace.kafka.client.KafkaClients;
+import io.tailrace.kafka.read.RawEventFetcher;
+import io.tailrace.kafka.read.RawEventFetcher.Location;
+import io.tailrace.kafka.topic.TopicCatalog;
+import io.tailrace.kafka.topic.TopicDefaults;
+import io.tailrace.kafka.topic.TopicProvisioner;
 import io.tailrace.operations.OperationFailedException;
 import io.tailrace.operations.OperatorDatabase;
 import io.tailrace.operations.deadletter.DeadLetter;

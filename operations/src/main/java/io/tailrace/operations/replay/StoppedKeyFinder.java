@@ -1,12 +1,12 @@
 package io.tailrace.operations.replay;
 
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.name.Topics;
+import io.tailrace.contract.record.Place;
 import io.tailrace.kafka.read.ScanLimit;
 import io.tailrace.kafka.read.TopicScanner;
 import io.tailrace.kafka.store.StoredRowPrefix;
 import io.tailrace.kafka.topic.KeyPartitions;
-import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.contract.name.Topics;
-import io.tailrace.contract.record.Place;
 import io.tailrace.operations.OperationFailedException;
 import io.tailrace.operations.deadletter.DeadLetter;
 import io.tailrace.operations.lanes.LaneView;

@@ -1,10 +1,10 @@
 package io.tailrace.operations.search;
 
-import io.tailrace.kafka.deadletter.DeadLetterIds;
 import io.tailrace.contract.Deadline;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
+import io.tailrace.kafka.deadletter.DeadLetterIds;
 import io.tailrace.operations.TimeWindow;
 import io.tailrace.operations.deadletter.DeadLetter;
 import io.tailrace.operations.trace.Gaps;

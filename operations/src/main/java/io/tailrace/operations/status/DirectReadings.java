@@ -1,10 +1,10 @@
 package io.tailrace.operations.status;
 
+import io.tailrace.contract.config.SourceConfig;
+import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.kafka.client.KafkaClients;
 import io.tailrace.kafka.client.ReplicationCheck.TooFewBrokers;
 import io.tailrace.kafka.topic.TopicRisks;
-import io.tailrace.contract.config.SourceConfig;
-import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.operations.OperatorDatabase;
 import io.tailrace.operations.deadletter.DeadLetterSummary;
 import io.tailrace.operations.history.History;

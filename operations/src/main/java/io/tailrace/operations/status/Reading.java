@@ -1,8 +1,8 @@
 package io.tailrace.operations.status;
 
-import io.tailrace.kafka.client.KafkaErrors;
 import io.tailrace.contract.Daemons;
 import io.tailrace.contract.StartRefused;
+import io.tailrace.kafka.client.KafkaErrors;
 import io.tailrace.operations.OperationFailedException;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;

@@ -1,7 +1,7 @@
 package io.tailrace.operations.status;
 
-import io.tailrace.kafka.client.ReplicationCheck.TooFewBrokers;
 import io.tailrace.contract.config.SourceConfig;
+import io.tailrace.kafka.client.ReplicationCheck.TooFewBrokers;
 import io.tailrace.operations.deadletter.DeadLetterSummary;
 import io.tailrace.operations.inbound.InboundTopic;
 import io.tailrace.operations.progress.IdleSubscription;

@@ -1,6 +1,5 @@
 package io.tailrace.operations.status;
 
-import io.tailrace.kafka.topic.TopicCatalog;
 import io.tailrace.contract.Plural;
 import io.tailrace.contract.SafeText;
 import io.tailrace.contract.config.SourceConfig;
@@ -11,6 +10,7 @@ import io.tailrace.contract.record.BreakerScope;
 import io.tailrace.contract.record.PauseKind;
 import io.tailrace.contract.record.Reason;
 import io.tailrace.contract.record.SchemaWait;
+import io.tailrace.kafka.topic.TopicCatalog;
 import io.tailrace.operations.RowState;
 import io.tailrace.operations.ShellText;
 import io.tailrace.operations.deadletter.DeadLetter;

@@ -1,6 +1,5 @@
 package io.tailrace.operations.status;
 
-import io.tailrace.kafka.history.RowWatch;
 import io.tailrace.contract.Plural;
 import io.tailrace.contract.SafeText;
 import io.tailrace.contract.config.SourceConfig;
@@ -10,6 +9,7 @@ import io.tailrace.contract.config.WebhookSettings;
 import io.tailrace.contract.history.Reporter;
 import io.tailrace.contract.name.NamePattern;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.kafka.history.RowWatch;
 import io.tailrace.operations.progress.BacklogFront;
 import io.tailrace.operations.progress.KafkaProgress;
 import io.tailrace.operations.status.Concern.Kind;

@@ -1,5 +1,10 @@
 package io.tailrace.operations.status;
 
+import io.tailrace.contract.config.KafkaConfig;
+import io.tailrace.contract.config.SourceConfig;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.name.Topics;
+import io.tailrace.contract.record.Bytes;
 import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.kafka.client.ClientSettings;
 import io.tailrace.kafka.client.KafkaClients;
@@ -9,11 +14,6 @@ import io.tailrace.kafka.read.CompactedTopicReader;
 import io.tailrace.kafka.read.ScanLimit;
 import io.tailrace.kafka.read.TopicScanner;
 import io.tailrace.kafka.subscription.Enrollment;
-import io.tailrace.contract.config.KafkaConfig;
-import io.tailrace.contract.config.SourceConfig;
-import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.contract.name.Topics;
-import io.tailrace.contract.record.Bytes;
 import io.tailrace.operations.OperatorDatabase;
 import io.tailrace.operations.deadletter.DeadLetterSummary;
 import io.tailrace.operations.deadletter.DeadLetterSurvey;

@@ -1,12 +1,12 @@
 package io.tailrace.operations.subscription;
 
-import io.tailrace.kafka.read.RawEventFetcher;
-import io.tailrace.kafka.read.RawEventFetcher.Location;
 import io.tailrace.contract.config.ContractsConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.event.StoredEvent;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.redact.Secrets;
+import io.tailrace.kafka.read.RawEventFetcher;
+import io.tailrace.kafka.read.RawEventFetcher.Location;
 import io.tailrace.postgres.outbox.OutboxReader;
 import io.tailrace.schema.SecretTable;
 import java.sql.Connection;

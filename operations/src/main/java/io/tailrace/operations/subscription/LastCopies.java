@@ -1,5 +1,7 @@
 package io.tailrace.operations.subscription;
 
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.header.HeaderName;
 import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.kafka.client.KafkaClients;
 import io.tailrace.kafka.client.KafkaHeaders;
@@ -9,8 +11,6 @@ import io.tailrace.kafka.read.TopicScanner;
 import io.tailrace.kafka.store.RowState;
 import io.tailrace.kafka.store.StoredRow;
 import io.tailrace.kafka.store.StoredRowPrefix;
-import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.contract.header.HeaderName;
 import io.tailrace.operations.StoredValues;
 import io.tailrace.operations.deadletter.DeadLetterReader;
 import io.tailrace.operations.lanes.LaneView;

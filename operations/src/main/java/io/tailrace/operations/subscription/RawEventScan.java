@@ -1,12 +1,5 @@
 package io.tailrace.operations.subscription;
 
-import io.tailrace.kafka.client.KafkaHeaders;
-import io.tailrace.kafka.read.RawEventFetcher;
-import io.tailrace.kafka.read.ScanLimit;
-import io.tailrace.kafka.read.ScanResult;
-import io.tailrace.kafka.read.TopicScanner;
-import io.tailrace.kafka.subscription.RefusedEvents;
-import io.tailrace.kafka.topic.PartitionHistory;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.event.StoredEvent;
@@ -17,6 +10,13 @@ import io.tailrace.contract.name.RowName;
 import io.tailrace.contract.record.PayloadForm;
 import io.tailrace.contract.record.Place;
 import io.tailrace.contract.record.RecordKind;
+import io.tailrace.kafka.client.KafkaHeaders;
+import io.tailrace.kafka.read.RawEventFetcher;
+import io.tailrace.kafka.read.ScanLimit;
+import io.tailrace.kafka.read.ScanResult;
+import io.tailrace.kafka.read.TopicScanner;
+import io.tailrace.kafka.subscription.RefusedEvents;
+import io.tailrace.kafka.topic.PartitionHistory;
 import io.tailrace.operations.OperationFailedException;
 import io.tailrace.operations.TimeWindow;
 import java.sql.SQLException;

@@ -1,6 +1,5 @@
 package io.tailrace.operations.subscription;
 
-import io.tailrace.kafka.client.KafkaHeaders;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.event.StoredEvent;
 import io.tailrace.contract.header.HeaderName;
@@ -8,6 +7,7 @@ import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.PayloadForm;
 import io.tailrace.contract.record.RecordKind;
+import io.tailrace.kafka.client.KafkaHeaders;
 import io.tailrace.operations.SyncProducer;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,16 +1,16 @@
 package io.tailrace.operations.subscription;
 
-import io.tailrace.kafka.client.AdminCalls;
-import io.tailrace.kafka.client.KafkaClients;
-import io.tailrace.kafka.client.KafkaErrors;
-import io.tailrace.kafka.subscription.Enrollments;
-import io.tailrace.kafka.topic.RecordedSubscriptions;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.OperationsKey;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.kafka.client.AdminCalls;
+import io.tailrace.kafka.client.KafkaClients;
+import io.tailrace.kafka.client.KafkaErrors;
+import io.tailrace.kafka.subscription.Enrollments;
+import io.tailrace.kafka.topic.RecordedSubscriptions;
 import io.tailrace.operations.ForgetRequests;
 import io.tailrace.operations.NamedSql;
 import io.tailrace.operations.OperationFailedException;

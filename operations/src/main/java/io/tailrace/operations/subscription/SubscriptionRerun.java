@@ -1,11 +1,11 @@
 package io.tailrace.operations.subscription;
 
-import io.tailrace.kafka.topic.OperationsTopic;
 import io.tailrace.contract.config.ContractsConfig;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.format.Contracts;
 import io.tailrace.contract.name.OperationsKey;
+import io.tailrace.kafka.topic.OperationsTopic;
 import io.tailrace.operations.OperationFailedException;
 import io.tailrace.operations.OperatorDatabase;
 import io.tailrace.operations.TimeWindow;

@@ -1,8 +1,8 @@
 package io.tailrace.operations.topics;
 
+import io.tailrace.contract.StartRefused;
 import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.kafka.client.MetadataLag;
-import io.tailrace.contract.StartRefused;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

@@ -1,10 +1,5 @@
 package io.tailrace.operations.topics;
 
-import io.tailrace.kafka.client.AdminCalls;
-import io.tailrace.kafka.client.KafkaHeaders;
-import io.tailrace.kafka.offsets.GroupProgress;
-import io.tailrace.kafka.offsets.OffsetCheckpoint;
-import io.tailrace.kafka.offsets.OffsetMetadata;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
@@ -12,6 +7,11 @@ import io.tailrace.contract.name.OperationsKey;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.RecordKind;
+import io.tailrace.kafka.client.AdminCalls;
+import io.tailrace.kafka.client.KafkaHeaders;
+import io.tailrace.kafka.offsets.GroupProgress;
+import io.tailrace.kafka.offsets.OffsetCheckpoint;
+import io.tailrace.kafka.offsets.OffsetMetadata;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;

@@ -1,5 +1,7 @@
 package io.tailrace.operations.topics;
 
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.record.Bytes;
 import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.kafka.client.KafkaErrors;
 import io.tailrace.kafka.client.MetadataLag;
@@ -9,8 +11,6 @@ import io.tailrace.kafka.topic.OperationsTopic;
 import io.tailrace.kafka.topic.TopicGeneration;
 import io.tailrace.kafka.topic.TopicProvisioner;
 import io.tailrace.kafka.topic.TopicSpec;
-import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.contract.record.Bytes;
 import java.time.Clock;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -1,12 +1,12 @@
 package io.tailrace.operations.topics;
 
+import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.kafka.offsets.GroupOffsetInitializer;
 import io.tailrace.kafka.offsets.GroupProgress;
 import io.tailrace.kafka.offsets.OffsetCheckpoint;
 import io.tailrace.kafka.offsets.OffsetMetadata;
 import io.tailrace.kafka.read.ScanLimit;
 import io.tailrace.kafka.read.TopicScanner;
-import io.tailrace.contract.config.TailraceConfig;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

@@ -1,10 +1,10 @@
 package io.tailrace.operations.topics;
 
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.name.Topics;
 import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.kafka.topic.TopicCatalog;
 import io.tailrace.kafka.topic.TopicSpec;
-import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.contract.name.Topics;
 import io.tailrace.operations.rename.Renames;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,5 +1,6 @@
 package io.tailrace.operations.topics;
 
+import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.kafka.offsets.GroupProgress;
 import io.tailrace.kafka.offsets.OffsetMetadata;
 import io.tailrace.kafka.offsets.SubscriptionRecords;
@@ -9,7 +10,6 @@ import io.tailrace.kafka.subscription.Enrollment;
 import io.tailrace.kafka.subscription.Enrollments;
 import io.tailrace.kafka.topic.OperationsTopic;
 import io.tailrace.kafka.topic.TopicGeneration;
-import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.operations.OperatorDatabase;
 import io.tailrace.operations.TimeWindow;
 import io.tailrace.operations.inbound.InboundTopics;

@@ -1,5 +1,7 @@
 package io.tailrace.operations.topics;
 
+import io.tailrace.contract.StartRefused;
+import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.kafka.client.KafkaClients;
 import io.tailrace.kafka.offsets.GroupProgress;
@@ -15,8 +17,6 @@ import io.tailrace.kafka.topic.TopicDefaults;
 import io.tailrace.kafka.topic.TopicGeneration;
 import io.tailrace.kafka.topic.TopicProvisioner;
 import io.tailrace.kafka.topic.TopicSpec;
-import io.tailrace.contract.StartRefused;
-import io.tailrace.contract.config.TailraceConfig;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

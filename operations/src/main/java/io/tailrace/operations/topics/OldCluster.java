@@ -1,5 +1,9 @@
 package io.tailrace.operations.topics;
 
+import io.tailrace.contract.StartRefused;
+import io.tailrace.contract.config.InboundConfig;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.name.OperationsKey;
 import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.kafka.client.KafkaClients;
 import io.tailrace.kafka.topic.OperationsTopic;
@@ -7,10 +11,6 @@ import io.tailrace.kafka.topic.PartitionHistory;
 import io.tailrace.kafka.topic.PartitionHistory.State;
 import io.tailrace.kafka.topic.PartitionHistory.StoredCount;
 import io.tailrace.kafka.topic.RecordedDestinations;
-import io.tailrace.contract.StartRefused;
-import io.tailrace.contract.config.InboundConfig;
-import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.contract.name.OperationsKey;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;

@@ -1,13 +1,5 @@
 package io.tailrace.operations.topics;
 
-import io.tailrace.kafka.client.AdminCalls;
-import io.tailrace.kafka.client.KafkaHeaders;
-import io.tailrace.kafka.offsets.GroupProgress;
-import io.tailrace.kafka.read.CompactedTopicReader;
-import io.tailrace.kafka.read.TopicScanner;
-import io.tailrace.kafka.store.RowState;
-import io.tailrace.kafka.store.StoredRow;
-import io.tailrace.kafka.store.StoredRowPrefix;
 import io.tailrace.contract.Plural;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;
@@ -16,6 +8,14 @@ import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.PayloadForm;
 import io.tailrace.contract.record.RecordKind;
+import io.tailrace.kafka.client.AdminCalls;
+import io.tailrace.kafka.client.KafkaHeaders;
+import io.tailrace.kafka.offsets.GroupProgress;
+import io.tailrace.kafka.read.CompactedTopicReader;
+import io.tailrace.kafka.read.TopicScanner;
+import io.tailrace.kafka.store.RowState;
+import io.tailrace.kafka.store.StoredRow;
+import io.tailrace.kafka.store.StoredRowPrefix;
 import io.tailrace.operations.OperatorDatabase;
 import io.tailrace.operations.StoredValues;
 import io.tailrace.operations.deadletter.DeadLetter;

@@ -1,16 +1,16 @@
 package io.tailrace.operations.topics;
 
+import io.tailrace.contract.Deadline;
+import io.tailrace.contract.config.KafkaConfig;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.name.OperationsKey;
+import io.tailrace.contract.record.Bytes;
 import io.tailrace.kafka.client.ClientSettings;
 import io.tailrace.kafka.client.KafkaClients;
 import io.tailrace.kafka.client.WriteBudget;
 import io.tailrace.kafka.read.CompactedTopicReader;
 import io.tailrace.kafka.read.ScanLimit;
 import io.tailrace.kafka.read.TopicScanner;
-import io.tailrace.contract.Deadline;
-import io.tailrace.contract.config.KafkaConfig;
-import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.contract.name.OperationsKey;
-import io.tailrace.contract.record.Bytes;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;

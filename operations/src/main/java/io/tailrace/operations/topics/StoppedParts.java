@@ -1,5 +1,9 @@
 package io.tailrace.operations.topics;
 
+import io.tailrace.contract.Deadline;
+import io.tailrace.contract.StartRefused;
+import io.tailrace.contract.StopSignal;
+import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.kafka.client.KafkaTimeouts;
 import io.tailrace.kafka.offsets.GroupProgress;
@@ -9,10 +13,6 @@ import io.tailrace.kafka.read.ScanLimit;
 import io.tailrace.kafka.read.TopicScanner;
 import io.tailrace.kafka.topic.OperationsTopic;
 import io.tailrace.kafka.topic.TopicGeneration;
-import io.tailrace.contract.Deadline;
-import io.tailrace.contract.StartRefused;
-import io.tailrace.contract.StopSignal;
-import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.operations.rename.Renames;
 import io.tailrace.operations.replay.DeadLetterAdmin;
 import io.tailrace.operations.replay.job.ReplayJob;

@@ -1,10 +1,10 @@
 package io.tailrace.operations.topics;
 
+import io.tailrace.contract.header.HeaderName;
+import io.tailrace.contract.record.ControlAction;
 import io.tailrace.kafka.client.KafkaHeaders;
 import io.tailrace.kafka.offsets.OffsetMetadata;
 import io.tailrace.kafka.topic.KeyPartitions;
-import io.tailrace.contract.header.HeaderName;
-import io.tailrace.contract.record.ControlAction;
 import io.tailrace.operations.ForgetRequests;
 import java.util.HashMap;
 import java.util.HashSet;

@@ -1,15 +1,15 @@
 package io.tailrace.operations.trace;
 
-import io.tailrace.kafka.read.TopicFollower;
-import io.tailrace.kafka.store.LaneKey;
-import io.tailrace.kafka.store.StoredRow;
-import io.tailrace.kafka.store.StoredRowPrefix;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.event.StoredEvent;
 import io.tailrace.contract.header.CommitTime;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.redact.Secrets;
+import io.tailrace.kafka.read.TopicFollower;
+import io.tailrace.kafka.store.LaneKey;
+import io.tailrace.kafka.store.StoredRow;
+import io.tailrace.kafka.store.StoredRowPrefix;
 import io.tailrace.operations.RowState;
 import io.tailrace.operations.StoredValues;
 import io.tailrace.operations.lanes.LaneView;

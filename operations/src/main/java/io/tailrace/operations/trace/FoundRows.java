@@ -1,6 +1,5 @@
 package io.tailrace.operations.trace;
 
-import io.tailrace.kafka.subscription.Enrollment;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.event.StoredEvent;
@@ -11,6 +10,7 @@ import io.tailrace.contract.name.RowName;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.PayloadForm;
 import io.tailrace.contract.route.RoutePattern;
+import io.tailrace.kafka.subscription.Enrollment;
 import io.tailrace.operations.ExpiryRecord;
 import io.tailrace.operations.OperatorDatabase;
 import io.tailrace.operations.RowState;

@@ -1,7 +1,7 @@
 package io.tailrace.operations.trace;
 
-import io.tailrace.kafka.client.KafkaErrors;
 import io.tailrace.contract.config.KafkaConfig;
+import io.tailrace.kafka.client.KafkaErrors;
 import io.tailrace.operations.OperationFailedException;
 import java.util.List;
 import java.util.Set;

@@ -1,9 +1,9 @@
 package io.tailrace.operations.trace;
 
-import io.tailrace.kafka.store.LaneKey;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.kafka.store.LaneKey;
 import io.tailrace.operations.OperatorDatabase;
 import io.tailrace.operations.RowState;
 import io.tailrace.operations.deadletter.DeadLetter;

@@ -1,13 +1,13 @@
 package io.tailrace.operations.trace;
 
-import io.tailrace.kafka.read.ScanLimit;
-import io.tailrace.kafka.read.ScanResult;
-import io.tailrace.kafka.read.TopicScanner;
-import io.tailrace.kafka.topic.PartitionHistory;
 import io.tailrace.contract.Deadline;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
+import io.tailrace.kafka.read.ScanLimit;
+import io.tailrace.kafka.read.ScanResult;
+import io.tailrace.kafka.read.TopicScanner;
+import io.tailrace.kafka.topic.PartitionHistory;
 import io.tailrace.operations.TimeIds;
 import io.tailrace.operations.TimeWindow;
 import java.time.Instant;

@@ -1,10 +1,5 @@
 package io.tailrace.operations.trace;
 
-import io.tailrace.kafka.client.KafkaClients;
-import io.tailrace.kafka.deadletter.DeadLetterIds;
-import io.tailrace.kafka.offsets.GroupProgress;
-import io.tailrace.kafka.subscription.Enrollment;
-import io.tailrace.kafka.subscription.Enrollments;
 import io.tailrace.contract.Deadline;
 import io.tailrace.contract.config.ContractsConfig;
 import io.tailrace.contract.config.SourceConfig;
@@ -14,6 +9,11 @@ import io.tailrace.contract.format.Contracts;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.redact.DeclaredSecret;
 import io.tailrace.contract.redact.Secrets;
+import io.tailrace.kafka.client.KafkaClients;
+import io.tailrace.kafka.deadletter.DeadLetterIds;
+import io.tailrace.kafka.offsets.GroupProgress;
+import io.tailrace.kafka.subscription.Enrollment;
+import io.tailrace.kafka.subscription.Enrollments;
 import io.tailrace.operations.ExpiryRecord;
 import io.tailrace.operations.RowState;
 import io.tailrace.operations.TimeIds;

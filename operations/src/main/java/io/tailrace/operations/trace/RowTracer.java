@@ -1,10 +1,10 @@
 package io.tailrace.operations.trace;
 
-import io.tailrace.kafka.client.ClientSettings;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.kafka.client.ClientSettings;
 import io.tailrace.operations.OperatorDatabase;
 import io.tailrace.operations.TypedText;
 import io.tailrace.operations.replay.DeadLetterAdmin;

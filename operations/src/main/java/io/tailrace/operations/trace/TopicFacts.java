@@ -1,13 +1,13 @@
 package io.tailrace.operations.trace;
 
-import io.tailrace.kafka.client.KafkaHeaders;
-import io.tailrace.kafka.read.RawEventFetcher;
-import io.tailrace.kafka.read.TopicScanner;
 import io.tailrace.contract.event.StoredEvent;
 import io.tailrace.contract.header.CommitTime;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Bytes;
+import io.tailrace.kafka.client.KafkaHeaders;
+import io.tailrace.kafka.read.RawEventFetcher;
+import io.tailrace.kafka.read.TopicScanner;
 import io.tailrace.operations.RowState;
 import io.tailrace.operations.TimeIds;
 import java.time.Duration;

@@ -1,13 +1,13 @@
 package io.tailrace.operations.trace;
 
-import io.tailrace.kafka.client.KafkaHeaders;
-import io.tailrace.kafka.read.TopicScanner;
-import io.tailrace.kafka.topic.KeyPartitions;
-import io.tailrace.kafka.topic.PartitionHistory;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.Bytes;
+import io.tailrace.kafka.client.KafkaHeaders;
+import io.tailrace.kafka.read.TopicScanner;
+import io.tailrace.kafka.topic.KeyPartitions;
+import io.tailrace.kafka.topic.PartitionHistory;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;

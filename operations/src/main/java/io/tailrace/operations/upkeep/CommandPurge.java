@@ -1,11 +1,11 @@
 package io.tailrace.operations.upkeep;
 
-import io.tailrace.kafka.client.KafkaClients;
-import io.tailrace.kafka.offsets.OffsetCheckpoint;
 import io.tailrace.contract.StopSignal;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.kafka.client.KafkaClients;
+import io.tailrace.kafka.offsets.OffsetCheckpoint;
 import io.tailrace.operations.OperationFailedException;
 import io.tailrace.operations.OperatorDatabase;
 import io.tailrace.operations.progress.EngineProgress;

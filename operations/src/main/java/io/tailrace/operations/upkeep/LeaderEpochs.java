@@ -1,10 +1,10 @@
 package io.tailrace.operations.upkeep;
 
+import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.kafka.client.KafkaClients;
 import io.tailrace.kafka.client.MarkerBugCheck;
 import io.tailrace.kafka.topic.RecordedDestinations;
-import io.tailrace.contract.config.TailraceConfig;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;

@@ -1,10 +1,10 @@
 package io.tailrace.operations.upkeep;
 
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.name.Topics;
 import io.tailrace.kafka.offsets.GroupProgress;
 import io.tailrace.kafka.offsets.OffsetCheckpoint;
 import io.tailrace.kafka.subscription.Enrollments;
-import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.contract.name.Topics;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;

@@ -1,15 +1,15 @@
 package io.tailrace.operations.upkeep;
 
-import io.tailrace.kafka.client.KafkaClients;
-import io.tailrace.kafka.offsets.CheckpointWriter;
-import io.tailrace.kafka.offsets.TopicLosses;
-import io.tailrace.kafka.topic.RecordedSubscriptions;
 import io.tailrace.contract.StopSignal;
 import io.tailrace.contract.config.RetentionConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.redact.DeclaredSecret;
+import io.tailrace.kafka.client.KafkaClients;
+import io.tailrace.kafka.offsets.CheckpointWriter;
+import io.tailrace.kafka.offsets.TopicLosses;
+import io.tailrace.kafka.topic.RecordedSubscriptions;
 import io.tailrace.operations.ExpiryRecord;
 import io.tailrace.operations.deadletter.DeadLetterFilter;
 import io.tailrace.operations.progress.EngineProgress;

@@ -1,10 +1,10 @@
 package io.tailrace.operations.upkeep;
 
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.name.TableNames;
 import io.tailrace.kafka.client.ClientSettings;
 import io.tailrace.kafka.client.KafkaClients;
 import io.tailrace.kafka.topic.TopicRisks;
-import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.contract.name.TableNames;
 import io.tailrace.postgres.Sql;
 import java.sql.Connection;
 import java.sql.SQLException;

@@ -1,10 +1,10 @@
 package io.tailrace.operations.upkeep;
 
-import io.tailrace.kafka.client.ClientSettings;
-import io.tailrace.kafka.topic.RecordedRules;
 import io.tailrace.contract.config.RoutesConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.route.OnDeadLetter;
+import io.tailrace.kafka.client.ClientSettings;
+import io.tailrace.kafka.topic.RecordedRules;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,8 +1,6 @@
 package io.tailrace.operations.upkeep;
 
 import io.micrometer.core.instrument.MeterRegistry;
-import io.tailrace.kafka.client.FailureKinds;
-import io.tailrace.kafka.client.KafkaErrors;
 import io.tailrace.contract.BackgroundLoop;
 import io.tailrace.contract.Deadline;
 import io.tailrace.contract.Health;
@@ -12,6 +10,8 @@ import io.tailrace.contract.StopSignal;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.failure.FailureKind;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.kafka.client.FailureKinds;
+import io.tailrace.kafka.client.KafkaErrors;
 import io.tailrace.operations.CopyGuard;
 import io.tailrace.operations.Discovery;
 import io.tailrace.operations.OperationFailedException;

@@ -1,10 +1,10 @@
 package io.tailrace.operations.upkeep;
 
-import io.tailrace.kafka.client.KafkaErrors;
-import io.tailrace.kafka.topic.RecordedRules;
 import io.tailrace.contract.Deadline;
 import io.tailrace.contract.StopSignal;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.kafka.client.KafkaErrors;
+import io.tailrace.kafka.topic.RecordedRules;
 import io.tailrace.operations.Discovery;
 import io.tailrace.operations.TimeWindow;
 import io.tailrace.operations.WorkThrottle;

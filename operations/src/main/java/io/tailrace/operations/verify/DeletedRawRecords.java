@@ -1,10 +1,10 @@
 package io.tailrace.operations.verify;
 
-import io.tailrace.kafka.topic.PartitionHistory;
 import io.tailrace.contract.header.CommitTime;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.Bytes;
+import io.tailrace.kafka.topic.PartitionHistory;
 import io.tailrace.operations.verify.Fact.Kind;
 import java.util.EnumSet;
 import java.util.HashMap;

@@ -1,15 +1,15 @@
 package io.tailrace.operations.verify;
 
-import io.tailrace.kafka.client.AdminCalls;
-import io.tailrace.kafka.client.KafkaHeaders;
-import io.tailrace.kafka.client.WriteBudget;
-import io.tailrace.kafka.deadletter.DeadLetterLog;
-import io.tailrace.kafka.read.RecordFetcher;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.RecordKind;
+import io.tailrace.kafka.client.AdminCalls;
+import io.tailrace.kafka.client.KafkaHeaders;
+import io.tailrace.kafka.client.WriteBudget;
+import io.tailrace.kafka.deadletter.DeadLetterLog;
+import io.tailrace.kafka.read.RecordFetcher;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

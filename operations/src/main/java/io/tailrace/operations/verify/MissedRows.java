@@ -1,7 +1,7 @@
 package io.tailrace.operations.verify;
 
-import io.tailrace.kafka.topic.OperationsTopic;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.kafka.topic.OperationsTopic;
 import io.tailrace.operations.OperatorDatabase;
 import io.tailrace.operations.verify.VerifyReport.Gap;
 import io.tailrace.postgres.moved.TriggerRepair;

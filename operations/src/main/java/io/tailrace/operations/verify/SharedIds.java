@@ -1,7 +1,5 @@
 package io.tailrace.operations.verify;
 
-import io.tailrace.kafka.client.KafkaHeaders;
-import io.tailrace.kafka.read.RecordFetcher;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.event.StoredEvent;
 import io.tailrace.contract.header.HeaderName;
@@ -10,6 +8,8 @@ import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.redact.SecretPaths;
 import io.tailrace.contract.redact.Secrets;
+import io.tailrace.kafka.client.KafkaHeaders;
+import io.tailrace.kafka.read.RecordFetcher;
 import io.tailrace.operations.StoredSecrets;
 import io.tailrace.operations.verify.Fact.Content;
 import io.tailrace.postgres.outbox.OutboxReader;

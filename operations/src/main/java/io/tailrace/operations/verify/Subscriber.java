@@ -1,7 +1,5 @@
 package io.tailrace.operations.verify;
 
-import io.tailrace.kafka.subscription.Enrollment;
-import io.tailrace.kafka.subscription.Enrollment.Span;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.header.Addresses;
 import io.tailrace.contract.header.HeaderName;
@@ -9,6 +7,8 @@ import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.name.RowName;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.route.RoutePattern;
+import io.tailrace.kafka.subscription.Enrollment;
+import io.tailrace.kafka.subscription.Enrollment.Span;
 import io.tailrace.operations.verify.Fact.Kind;
 import java.util.EnumSet;
 import java.util.List;

@@ -1,8 +1,8 @@
 package io.tailrace.operations.verify;
 
-import io.tailrace.kafka.store.StoredRowPrefix;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.kafka.store.StoredRowPrefix;
 import java.util.ArrayList;
 import java.util.List;
 

@@ -1,14 +1,14 @@
 package io.tailrace.operations.verify;
 
-import io.tailrace.kafka.client.KafkaErrors;
-import io.tailrace.kafka.topic.Horizon;
-import io.tailrace.kafka.topic.PartitionHistory;
-import io.tailrace.kafka.topic.PartitionHistory.StoredCount;
 import io.tailrace.contract.Plural;
 import io.tailrace.contract.StopSignal;
 import io.tailrace.contract.config.InboundConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.kafka.client.KafkaErrors;
+import io.tailrace.kafka.topic.Horizon;
+import io.tailrace.kafka.topic.PartitionHistory;
+import io.tailrace.kafka.topic.PartitionHistory.StoredCount;
 import io.tailrace.operations.OperationFailedException;
 import io.tailrace.operations.OperatorDatabase;
 import io.tailrace.operations.RecordCounts;

@@ -1,8 +1,8 @@
 package io.tailrace.operations.verify;
 
-import io.tailrace.kafka.topic.OperationsTopic;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.OperationsKey;
+import io.tailrace.kafka.topic.OperationsTopic;
 import io.tailrace.operations.TimeWindow;
 import java.time.DateTimeException;
 import java.time.Instant;

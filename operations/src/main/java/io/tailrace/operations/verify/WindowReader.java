@@ -1,10 +1,10 @@
 package io.tailrace.operations.verify;
 
+import io.tailrace.contract.Deadline;
+import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.kafka.client.ClientSettings;
 import io.tailrace.kafka.client.KafkaClients;
-import io.tailrace.contract.Deadline;
-import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.operations.verify.VerifyReport.Gap;
 import java.time.Duration;
 import java.time.InstantSource;

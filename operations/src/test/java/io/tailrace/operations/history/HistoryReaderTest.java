@@ -2,6 +2,12 @@ package io.tailrace.operations.history;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tailrace.contract.Health;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.history.Incident.Kind;
+import io.tailrace.contract.history.OutcomeCounts;
+import io.tailrace.contract.history.Reporter;
+import io.tailrace.contract.record.PauseKind;
 import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.kafka.client.ClientSettings;
 import io.tailrace.kafka.client.KafkaClients;
@@ -10,12 +16,6 @@ import io.tailrace.kafka.history.HistoryTopic;
 import io.tailrace.kafka.history.Report;
 import io.tailrace.kafka.history.ReportCutter;
 import io.tailrace.kafka.history.Resolution;
-import io.tailrace.contract.Health;
-import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.contract.history.Incident.Kind;
-import io.tailrace.contract.history.OutcomeCounts;
-import io.tailrace.contract.history.Reporter;
-import io.tailrace.contract.record.PauseKind;
 import io.tailrace.operations.DeadLetterFixture;
 import io.tailrace.operations.TimeWindow;
 import io.tailrace.testkit.MutableClock;

@@ -2,12 +2,12 @@ package io.tailrace.operations.lanes;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tailrace.contract.name.Topics;
+import io.tailrace.contract.record.Place;
 import io.tailrace.kafka.store.ByteWriter;
 import io.tailrace.kafka.store.LaneKey;
 import io.tailrace.kafka.store.RowState;
 import io.tailrace.kafka.store.StoredRowPrefix;
-import io.tailrace.contract.name.Topics;
-import io.tailrace.contract.record.Place;
 import io.tailrace.operations.lanes.LaneView.Location;
 import java.util.Map;
 import org.apache.kafka.clients.consumer.ConsumerRecord;

@@ -3,11 +3,11 @@ package io.tailrace.operations.progress;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.withinPercentage;
 
+import io.tailrace.contract.header.HeaderName;
+import io.tailrace.contract.record.Bytes;
 import io.tailrace.kafka.client.KafkaHeaders;
 import io.tailrace.kafka.offsets.OffsetMetadata;
 import io.tailrace.kafka.offsets.PartitionBacklog;
-import io.tailrace.contract.header.HeaderName;
-import io.tailrace.contract.record.Bytes;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.UUID;

@@ -2,10 +2,10 @@ package io.tailrace.operations.progress;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.kafka.client.ClientSettings;
 import io.tailrace.kafka.client.KafkaClients;
-import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.operations.DeadLetterFixture;
 import io.tailrace.testkit.MutableClock;
 import io.tailrace.testkit.RealParts;

@@ -2,12 +2,6 @@ package io.tailrace.operations.reconcile;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.kafka.client.KafkaHeaders;
-import io.tailrace.kafka.store.LaneKey;
-import io.tailrace.kafka.subscription.WithheldEvents;
-import io.tailrace.kafka.topic.PartitionHistory;
-import io.tailrace.kafka.topic.PartitionHistory.EarlierCount;
-import io.tailrace.kafka.topic.PartitionHistory.StoredCount;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
@@ -15,6 +9,12 @@ import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Place;
+import io.tailrace.kafka.client.KafkaHeaders;
+import io.tailrace.kafka.store.LaneKey;
+import io.tailrace.kafka.subscription.WithheldEvents;
+import io.tailrace.kafka.topic.PartitionHistory;
+import io.tailrace.kafka.topic.PartitionHistory.EarlierCount;
+import io.tailrace.kafka.topic.PartitionHistory.StoredCount;
 import io.tailrace.operations.DeadLetterFixture;
 import io.tailrace.operations.TimeWindow;
 import io.tailrace.operations.deadletter.DeadLetterFilter;

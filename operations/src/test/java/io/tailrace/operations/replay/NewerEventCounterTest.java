@@ -2,18 +2,18 @@ package io.tailrace.operations.replay;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.kafka.client.ClientSettings;
-import io.tailrace.kafka.client.KafkaClients;
-import io.tailrace.kafka.client.KafkaHeaders;
-import io.tailrace.kafka.store.LaneKey;
-import io.tailrace.kafka.store.RawRecord;
-import io.tailrace.kafka.store.RowState;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Place;
+import io.tailrace.kafka.client.ClientSettings;
+import io.tailrace.kafka.client.KafkaClients;
+import io.tailrace.kafka.client.KafkaHeaders;
+import io.tailrace.kafka.store.LaneKey;
+import io.tailrace.kafka.store.RawRecord;
+import io.tailrace.kafka.store.RowState;
 import io.tailrace.operations.DeadLetterFixture;
 import io.tailrace.operations.deadletter.DeadLetter;
 import io.tailrace.operations.deadletter.DeadLetterFilter;

@@ -3,7 +3,6 @@ package io.tailrace.operations.replay;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
-import io.tailrace.kafka.client.KafkaHeaders;
 import io.tailrace.contract.config.ConfigReader;
 import io.tailrace.contract.config.RedactConfig;
 import io.tailrace.contract.config.SourceConfig;
@@ -12,6 +11,7 @@ import io.tailrace.contract.config.TopicsConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.kafka.client.KafkaHeaders;
 import io.tailrace.operations.DeadLetterFixture;
 import io.tailrace.operations.TableFixture;
 import io.tailrace.operations.deadletter.DeadLetter;

@@ -6,12 +6,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import io.tailrace.kafka.client.WriteBudget;
-import io.tailrace.kafka.read.CompactedTopicReader;
-import io.tailrace.kafka.topic.TopicProvisioner;
 import io.tailrace.contract.Part;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.record.Bytes;
+import io.tailrace.kafka.client.WriteBudget;
+import io.tailrace.kafka.read.CompactedTopicReader;
+import io.tailrace.kafka.topic.TopicProvisioner;
 import io.tailrace.operations.DeadLetterFixture;
 import io.tailrace.operations.TableFixture;
 import io.tailrace.operations.deadletter.DeadLetterFilter;

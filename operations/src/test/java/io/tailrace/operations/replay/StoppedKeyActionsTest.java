@@ -4,11 +4,11 @@ import static io.tailrace.operations.TableFixture.id;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
-import io.tailrace.kafka.store.StoredRowPrefix;
 import io.tailrace.contract.config.ConfigReader;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.kafka.store.StoredRowPrefix;
 import io.tailrace.operations.DeadLetterFixture;
 import io.tailrace.operations.TableFixture;
 import io.tailrace.operations.deadletter.DeadLetterFilter;

@@ -2,7 +2,6 @@ package io.tailrace.operations.search;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.kafka.client.KafkaHeaders;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.config.RedactConfig;
 import io.tailrace.contract.config.Secret;
@@ -13,6 +12,7 @@ import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Bytes;
+import io.tailrace.kafka.client.KafkaHeaders;
 import io.tailrace.operations.DeadLetterFixture;
 import io.tailrace.operations.OperatorDatabase;
 import io.tailrace.operations.RowState;

@@ -2,7 +2,6 @@ package io.tailrace.operations.status;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.kafka.history.RowWatch;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.config.WebhookConfig;
@@ -10,6 +9,7 @@ import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.PauseKind;
+import io.tailrace.kafka.history.RowWatch;
 import io.tailrace.operations.DeadLetterFixture;
 import io.tailrace.operations.RowState;
 import io.tailrace.operations.deadletter.DeadLetter;

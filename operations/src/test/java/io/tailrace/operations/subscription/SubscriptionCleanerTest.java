@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.tailrace.kafka.client.ClientSettings;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.kafka.client.ClientSettings;
 import io.tailrace.operations.DeadLetterFixture;
 import io.tailrace.operations.TableFixture;
 import io.tailrace.operations.replay.Replay.OperatorRequest;

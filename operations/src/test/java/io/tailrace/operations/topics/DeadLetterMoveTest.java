@@ -2,16 +2,16 @@ package io.tailrace.operations.topics;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.kafka.client.AdminCalls;
-import io.tailrace.kafka.client.KafkaHeaders;
-import io.tailrace.kafka.deadletter.DeadLetterIds;
-import io.tailrace.kafka.topic.KeyPartitions;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.name.OperationsKey;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Bytes;
+import io.tailrace.kafka.client.AdminCalls;
+import io.tailrace.kafka.client.KafkaHeaders;
+import io.tailrace.kafka.deadletter.DeadLetterIds;
+import io.tailrace.kafka.topic.KeyPartitions;
 import io.tailrace.operations.DeadLetterFixture;
 import io.tailrace.operations.SyncProducer;
 import io.tailrace.testkit.RealParts;

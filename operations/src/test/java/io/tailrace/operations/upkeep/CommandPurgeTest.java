@@ -3,10 +3,10 @@ package io.tailrace.operations.upkeep;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.tailrace.contract.name.Topics;
 import io.tailrace.kafka.client.KafkaClients;
 import io.tailrace.kafka.offsets.FlowProgress;
 import io.tailrace.kafka.offsets.OffsetMetadata;
-import io.tailrace.contract.name.Topics;
 import io.tailrace.operations.DeadLetterFixture;
 import io.tailrace.operations.TableFixture;
 import io.tailrace.postgres.Sql;

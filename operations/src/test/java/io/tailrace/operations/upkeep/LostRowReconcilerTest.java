@@ -5,15 +5,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import io.tailrace.kafka.client.ClientSettings;
-import io.tailrace.kafka.client.KafkaHeaders;
-import io.tailrace.kafka.offsets.OffsetMetadata;
 import io.tailrace.contract.config.RedactConfig;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.kafka.client.ClientSettings;
+import io.tailrace.kafka.client.KafkaHeaders;
+import io.tailrace.kafka.offsets.OffsetMetadata;
 import io.tailrace.operations.DeadLetterFixture;
 import io.tailrace.operations.TableFixture;
 import io.tailrace.testkit.RealParts;

@@ -5,11 +5,11 @@ import static org.awaitility.Awaitility.await;
 
 import io.micrometer.core.instrument.Timer;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import io.tailrace.kafka.client.ClientSettings;
-import io.tailrace.kafka.topic.RecordedSubscriptions;
 import io.tailrace.contract.StopSignal;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.kafka.client.ClientSettings;
+import io.tailrace.kafka.topic.RecordedSubscriptions;
 import io.tailrace.operations.DeadLetterFixture;
 import io.tailrace.operations.TableFixture;
 import io.tailrace.operations.reconcile.Reconciliation;

@@ -1,5 +1,8 @@
 package io.tailrace.router.background;
 
+import io.tailrace.contract.BackgroundLoop;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.name.Topics;
 import io.tailrace.kafka.client.KafkaErrors;
 import io.tailrace.kafka.offsets.TopicLosses;
 import io.tailrace.kafka.offsets.TopicLosses.Loss;
@@ -7,9 +10,6 @@ import io.tailrace.kafka.topic.TopicCatalog;
 import io.tailrace.kafka.topic.TopicProvisioner;
 import io.tailrace.kafka.topic.TopicSpec;
 import io.tailrace.kafka.topic.TopicView;
-import io.tailrace.contract.BackgroundLoop;
-import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.contract.name.Topics;
 import io.tailrace.router.destination.ChannelStates;
 import io.tailrace.router.destination.TopicWritabilityCheck;
 import io.tailrace.router.metrics.RouterMetrics;

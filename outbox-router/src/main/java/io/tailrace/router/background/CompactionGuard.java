@@ -1,12 +1,12 @@
 package io.tailrace.router.background;
 
+import io.tailrace.contract.BackgroundLoop;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.record.Bytes;
 import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.kafka.client.KafkaClients;
 import io.tailrace.kafka.client.KafkaErrors;
 import io.tailrace.kafka.topic.TopicSpec;
-import io.tailrace.contract.BackgroundLoop;
-import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.contract.record.Bytes;
 import io.tailrace.router.topology.RouterTopology;
 import java.time.Duration;
 import java.time.InstantSource;

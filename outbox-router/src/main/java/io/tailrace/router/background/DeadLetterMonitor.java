@@ -1,5 +1,9 @@
 package io.tailrace.router.background;
 
+import io.tailrace.contract.BackgroundLoop;
+import io.tailrace.contract.Deadline;
+import io.tailrace.contract.config.KafkaConfig;
+import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.kafka.client.ClientSettings;
 import io.tailrace.kafka.client.KafkaClients;
@@ -7,10 +11,6 @@ import io.tailrace.kafka.client.KafkaErrors;
 import io.tailrace.kafka.client.KafkaTimeouts;
 import io.tailrace.kafka.read.ConsumerPositions;
 import io.tailrace.kafka.read.TopicScanner;
-import io.tailrace.contract.BackgroundLoop;
-import io.tailrace.contract.Deadline;
-import io.tailrace.contract.config.KafkaConfig;
-import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.router.destination.ChannelStates;
 import io.tailrace.router.metrics.DeadLetterCounter;
 import io.tailrace.router.metrics.DeadLetterMetrics;

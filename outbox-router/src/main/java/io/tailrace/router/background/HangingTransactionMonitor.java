@@ -1,13 +1,13 @@
 package io.tailrace.router.background;
 
+import io.tailrace.contract.BackgroundLoop;
+import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.kafka.client.BackgroundTasks;
 import io.tailrace.kafka.client.MarkerBugCheck;
 import io.tailrace.kafka.topic.TopicCatalog;
 import io.tailrace.kafka.topic.TopicSnapshot;
 import io.tailrace.kafka.topic.TopicSpec;
-import io.tailrace.contract.BackgroundLoop;
-import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.router.topology.RouterTopology;
 import java.time.Duration;
 import java.util.HashMap;

@@ -1,12 +1,12 @@
 package io.tailrace.router.background;
 
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.record.Bytes;
 import io.tailrace.kafka.client.WriteBudget;
 import io.tailrace.kafka.deadletter.DeadLetterIds;
 import io.tailrace.kafka.deadletter.DeadLetterLog;
 import io.tailrace.kafka.read.CompactedTopicReader;
 import io.tailrace.kafka.read.CompactedTopicReader.LatestRecord;
-import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.contract.record.Bytes;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

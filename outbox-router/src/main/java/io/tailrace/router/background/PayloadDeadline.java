@@ -1,13 +1,13 @@
 package io.tailrace.router.background;
 
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.record.Bytes;
+import io.tailrace.contract.record.Place;
 import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.kafka.client.ClientSettings;
 import io.tailrace.kafka.client.KafkaClients;
 import io.tailrace.kafka.store.LaneKey;
 import io.tailrace.kafka.topic.TopicSpec;
-import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.contract.record.Bytes;
-import io.tailrace.contract.record.Place;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;

@@ -1,5 +1,11 @@
 package io.tailrace.router.background;
 
+import io.tailrace.contract.BackgroundLoop;
+import io.tailrace.contract.config.KafkaConfig;
+import io.tailrace.contract.header.CommitTime;
+import io.tailrace.contract.header.HeaderName;
+import io.tailrace.contract.header.Headers;
+import io.tailrace.contract.record.RecordKind;
 import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.kafka.client.BackgroundTasks;
 import io.tailrace.kafka.client.ClientOnDemand;
@@ -8,12 +14,6 @@ import io.tailrace.kafka.offsets.GroupProgress;
 import io.tailrace.kafka.offsets.PartitionBacklog;
 import io.tailrace.kafka.read.ScanLimit;
 import io.tailrace.kafka.read.TopicScanner;
-import io.tailrace.contract.BackgroundLoop;
-import io.tailrace.contract.config.KafkaConfig;
-import io.tailrace.contract.header.CommitTime;
-import io.tailrace.contract.header.HeaderName;
-import io.tailrace.contract.header.Headers;
-import io.tailrace.contract.record.RecordKind;
 import io.tailrace.router.metrics.BacklogMetrics;
 import io.tailrace.router.metrics.BacklogMetrics.Backlog;
 import java.time.Duration;

@@ -1,13 +1,13 @@
 package io.tailrace.router.background;
 
-import io.tailrace.kafka.client.AdminCalls;
-import io.tailrace.kafka.client.BackgroundTasks;
-import io.tailrace.kafka.client.KafkaErrors;
-import io.tailrace.kafka.offsets.GroupProgress;
 import io.tailrace.contract.BackgroundLoop;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Namespace;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.kafka.client.AdminCalls;
+import io.tailrace.kafka.client.BackgroundTasks;
+import io.tailrace.kafka.client.KafkaErrors;
+import io.tailrace.kafka.offsets.GroupProgress;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;

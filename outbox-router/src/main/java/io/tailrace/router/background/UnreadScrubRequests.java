@@ -1,13 +1,13 @@
 package io.tailrace.router.background;
 
-import io.tailrace.kafka.client.KafkaHeaders;
-import io.tailrace.kafka.read.TopicScanner;
-import io.tailrace.kafka.topic.OperationsTopic;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.RecordKind;
 import io.tailrace.contract.redact.Secrets;
+import io.tailrace.kafka.client.KafkaHeaders;
+import io.tailrace.kafka.read.TopicScanner;
+import io.tailrace.kafka.topic.OperationsTopic;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;

@@ -1,11 +1,11 @@
 package io.tailrace.router.decode;
 
-import io.tailrace.kafka.store.RawRecord;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.ControlAction;
 import io.tailrace.contract.record.Place;
 import io.tailrace.contract.record.RecordKind;
+import io.tailrace.kafka.store.RawRecord;
 import java.util.Optional;
 import java.util.OptionalInt;
 import org.jspecify.annotations.Nullable;

@@ -1,6 +1,5 @@
 package io.tailrace.router.decode;
 
-import io.tailrace.kafka.store.RawRecord;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.header.WireSize;
@@ -8,6 +7,7 @@ import io.tailrace.contract.record.FailureStage;
 import io.tailrace.contract.record.PayloadForm;
 import io.tailrace.contract.record.Reason;
 import io.tailrace.contract.record.RecordKind;
+import io.tailrace.kafka.store.RawRecord;
 import java.util.EnumSet;
 import java.util.Set;
 

@@ -1,9 +1,9 @@
 package io.tailrace.router.decode;
 
-import io.tailrace.kafka.store.RawRecord;
 import io.tailrace.contract.record.Place;
 import io.tailrace.contract.record.Reason;
 import io.tailrace.contract.retry.ErrorDetails;
+import io.tailrace.kafka.store.RawRecord;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -6,7 +6,6 @@ import static io.tailrace.contract.header.HeaderName.PLACE;
 import static io.tailrace.contract.header.HeaderName.TURN;
 import static io.tailrace.contract.header.HeaderName.WAIT;
 
-import io.tailrace.kafka.store.RawRecord;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.FailureStage;
@@ -15,6 +14,7 @@ import io.tailrace.contract.record.Place;
 import io.tailrace.contract.record.Reason;
 import io.tailrace.contract.record.RecordKind;
 import io.tailrace.contract.retry.ErrorDetails;
+import io.tailrace.kafka.store.RawRecord;
 import java.util.EnumMap;
 import java.util.EnumSet;
 import java.util.List;

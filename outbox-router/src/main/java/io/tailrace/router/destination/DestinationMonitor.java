@@ -1,15 +1,15 @@
 package io.tailrace.router.destination;
 
-import io.tailrace.kafka.client.FailureKinds;
-import io.tailrace.kafka.client.KafkaErrors;
-import io.tailrace.kafka.topic.TopicProvisioner;
-import io.tailrace.kafka.topic.TopicSpec;
-import io.tailrace.kafka.topic.TopicView;
 import io.tailrace.contract.BackgroundLoop;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.config.RoutesConfig;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.retry.RetryPolicy;
+import io.tailrace.kafka.client.FailureKinds;
+import io.tailrace.kafka.client.KafkaErrors;
+import io.tailrace.kafka.topic.TopicProvisioner;
+import io.tailrace.kafka.topic.TopicSpec;
+import io.tailrace.kafka.topic.TopicView;
 import io.tailrace.router.metrics.RouterMetrics;
 import io.tailrace.router.output.OutgoingRecord;
 import io.tailrace.router.routing.BrokerRejection;

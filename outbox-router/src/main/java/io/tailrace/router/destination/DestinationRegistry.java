@@ -1,12 +1,12 @@
 package io.tailrace.router.destination;
 
+import io.tailrace.contract.Daemons;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.name.Topics;
 import io.tailrace.kafka.client.KafkaErrors;
 import io.tailrace.kafka.topic.KeyPartitions;
 import io.tailrace.kafka.topic.RecordedDestinations;
 import io.tailrace.kafka.topic.RecordedDestinations.Destination;
-import io.tailrace.contract.Daemons;
-import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.contract.name.Topics;
 import io.tailrace.router.routing.DestinationStatus;
 import java.time.Duration;
 import java.util.HashMap;

@@ -1,11 +1,11 @@
 package io.tailrace.router.destination;
 
-import io.tailrace.kafka.client.FailureKinds;
-import io.tailrace.kafka.client.KafkaHeaders;
 import io.tailrace.contract.failure.FailureKind;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.Reason;
+import io.tailrace.kafka.client.FailureKinds;
+import io.tailrace.kafka.client.KafkaHeaders;
 import io.tailrace.router.output.OutgoingRecord;
 import io.tailrace.router.routing.BrokerRejection;
 import java.util.HashMap;

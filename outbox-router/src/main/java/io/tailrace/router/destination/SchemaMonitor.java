@@ -1,6 +1,5 @@
 package io.tailrace.router.destination;
 
-import io.tailrace.kafka.topic.TopicSchemaStore;
 import io.tailrace.contract.BackgroundLoop;
 import io.tailrace.contract.config.ContractsConfig;
 import io.tailrace.contract.config.TailraceConfig;
@@ -8,6 +7,7 @@ import io.tailrace.contract.format.Contracts;
 import io.tailrace.contract.format.Formats;
 import io.tailrace.contract.format.RegistrySettings;
 import io.tailrace.contract.format.SchemaStore;
+import io.tailrace.kafka.topic.TopicSchemaStore;
 import io.tailrace.router.metrics.RouterMetrics;
 import io.tailrace.router.routing.ContractCheck;
 import io.tailrace.router.routing.SchemaLookup;

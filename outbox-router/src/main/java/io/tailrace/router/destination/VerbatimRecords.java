@@ -1,8 +1,8 @@
 package io.tailrace.router.destination;
 
-import io.tailrace.kafka.client.KafkaHeaders;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.header.VerbatimHeaders;
+import io.tailrace.kafka.client.KafkaHeaders;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.header.Header;
 

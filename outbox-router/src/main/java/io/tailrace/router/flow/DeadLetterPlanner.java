@@ -1,6 +1,5 @@
 package io.tailrace.router.flow;
 
-import io.tailrace.kafka.store.RawRecord;
 import io.tailrace.contract.SafeText;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
@@ -13,6 +12,7 @@ import io.tailrace.contract.record.Reason;
 import io.tailrace.contract.record.RecordKind;
 import io.tailrace.contract.redact.SecretMask;
 import io.tailrace.contract.retry.ErrorDetails;
+import io.tailrace.kafka.store.RawRecord;
 import io.tailrace.router.decode.DecodedRecord;
 import io.tailrace.router.decode.MalformedRecord;
 import io.tailrace.router.output.DeadLetterCause;

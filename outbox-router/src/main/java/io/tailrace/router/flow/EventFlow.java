@@ -1,11 +1,11 @@
 package io.tailrace.router.flow;
 
-import io.tailrace.kafka.store.LaneKey;
-import io.tailrace.kafka.store.RawRecord;
 import io.tailrace.contract.header.Addresses;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.record.ControlAction;
 import io.tailrace.contract.record.RecordKind;
+import io.tailrace.kafka.store.LaneKey;
+import io.tailrace.kafka.store.RawRecord;
 import io.tailrace.router.decode.DecodedRecord;
 import io.tailrace.router.decode.RecordDecoder;
 import io.tailrace.router.lane.LaneEvent;

@@ -1,8 +1,5 @@
 package io.tailrace.router.flow;
 
-import io.tailrace.kafka.store.LaneKey;
-import io.tailrace.kafka.store.RawRecord;
-import io.tailrace.kafka.store.RowState;
 import io.tailrace.contract.SafeText;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
@@ -10,6 +7,9 @@ import io.tailrace.contract.record.ControlAction;
 import io.tailrace.contract.record.PayloadForm;
 import io.tailrace.contract.record.Place;
 import io.tailrace.contract.retry.ErrorDetails;
+import io.tailrace.kafka.store.LaneKey;
+import io.tailrace.kafka.store.RawRecord;
+import io.tailrace.kafka.store.RowState;
 import io.tailrace.router.decode.DecodedRecord;
 import io.tailrace.router.lane.LaneChange;
 import io.tailrace.router.lane.LaneEvent;

@@ -1,11 +1,11 @@
 package io.tailrace.router.flow;
 
-import io.tailrace.kafka.store.LaneKey;
-import io.tailrace.kafka.store.RowState;
 import io.tailrace.contract.record.FailureStage;
 import io.tailrace.contract.record.Place;
 import io.tailrace.contract.record.Reason;
 import io.tailrace.contract.record.RecordKind;
+import io.tailrace.kafka.store.LaneKey;
+import io.tailrace.kafka.store.RowState;
 import io.tailrace.router.decode.DecodedRecord;
 import io.tailrace.router.lane.LaneEvent;
 import io.tailrace.router.lane.LaneRow;

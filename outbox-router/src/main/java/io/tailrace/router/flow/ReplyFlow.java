@@ -1,8 +1,5 @@
 package io.tailrace.router.flow;
 
-import io.tailrace.kafka.store.LaneKey;
-import io.tailrace.kafka.store.RawRecord;
-import io.tailrace.kafka.store.RowState;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.name.Topics;
@@ -12,6 +9,9 @@ import io.tailrace.contract.record.Place;
 import io.tailrace.contract.record.Reason;
 import io.tailrace.contract.record.RecordKind;
 import io.tailrace.contract.retry.ErrorDetails;
+import io.tailrace.kafka.store.LaneKey;
+import io.tailrace.kafka.store.RawRecord;
+import io.tailrace.kafka.store.RowState;
 import io.tailrace.router.decode.DecodedRecord;
 import io.tailrace.router.decode.MalformedRecord;
 import io.tailrace.router.decode.RecordDecoder;

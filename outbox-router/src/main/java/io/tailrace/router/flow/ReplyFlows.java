@@ -1,10 +1,10 @@
 package io.tailrace.router.flow;
 
-import io.tailrace.kafka.store.RawRecord;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.ControlAction;
 import io.tailrace.contract.record.RecordKind;
+import io.tailrace.kafka.store.RawRecord;
 import io.tailrace.router.lane.WorkBudget;
 import io.tailrace.router.output.OutgoingRecord;
 import io.tailrace.router.state.DueEntry;

@@ -1,7 +1,7 @@
 package io.tailrace.router.flow;
 
-import io.tailrace.kafka.history.RowWatch;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.kafka.history.RowWatch;
 import io.tailrace.router.metrics.RouterMetrics;
 import io.tailrace.router.routing.RoutingDecider;
 import java.time.Duration;

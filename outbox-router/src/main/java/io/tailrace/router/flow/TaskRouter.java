@@ -1,6 +1,5 @@
 package io.tailrace.router.flow;
 
-import io.tailrace.kafka.store.RawRecord;
 import io.tailrace.contract.SafeText;
 import io.tailrace.contract.header.CommitTime;
 import io.tailrace.contract.header.HeaderName;
@@ -8,6 +7,7 @@ import io.tailrace.contract.header.Mark;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.ControlAction;
 import io.tailrace.contract.record.RecordKind;
+import io.tailrace.kafka.store.RawRecord;
 import io.tailrace.router.decode.MalformedRecord;
 import io.tailrace.router.decode.RecordDecoder;
 import io.tailrace.router.lane.ByteStore;

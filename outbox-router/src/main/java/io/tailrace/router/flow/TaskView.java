@@ -1,11 +1,11 @@
 package io.tailrace.router.flow;
 
-import io.tailrace.kafka.history.RowWatch;
-import io.tailrace.kafka.store.RawRecord;
 import io.tailrace.contract.SafeText;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.retry.ErrorDetails;
+import io.tailrace.kafka.history.RowWatch;
+import io.tailrace.kafka.store.RawRecord;
 import io.tailrace.router.lane.ByteStore;
 import io.tailrace.router.lane.LaneScheduler;
 import io.tailrace.router.lane.LaneStore;

@@ -1,8 +1,8 @@
 package io.tailrace.router.lane;
 
+import io.tailrace.contract.record.Place;
 import io.tailrace.kafka.store.LaneKey;
 import io.tailrace.kafka.store.UnusableStateException;
-import io.tailrace.contract.record.Place;
 import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;

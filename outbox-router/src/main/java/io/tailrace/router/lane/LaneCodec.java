@@ -1,11 +1,11 @@
 package io.tailrace.router.lane;
 
+import io.tailrace.contract.record.Bytes;
+import io.tailrace.contract.record.Place;
 import io.tailrace.kafka.store.ByteReader;
 import io.tailrace.kafka.store.ByteWriter;
 import io.tailrace.kafka.store.StoredRow;
 import io.tailrace.kafka.store.StoredRowPrefix;
-import io.tailrace.contract.record.Bytes;
-import io.tailrace.contract.record.Place;
 
 /** Serializes lanes (per-key queues) and their waiting rows for the router's state stores. */
 public final class LaneCodec {

@@ -1,7 +1,7 @@
 package io.tailrace.router.lane;
 
-import io.tailrace.kafka.store.RawRecord;
 import io.tailrace.contract.record.Place;
+import io.tailrace.kafka.store.RawRecord;
 
 /**
  * An input to the state machine of a lane (one key's queue of waiting rows), such as a row's arrival, failure or

@@ -1,8 +1,8 @@
 package io.tailrace.router.lane;
 
+import io.tailrace.contract.record.Place;
 import io.tailrace.kafka.store.RawRecord;
 import io.tailrace.kafka.store.RowState;
-import io.tailrace.contract.record.Place;
 
 /** A row queued for a blocked key, with its position in the queue, its retry status and its Kafka record. */
 public record LaneRow(Place place, RowStatus status, RawRecord record) {

@@ -1,9 +1,9 @@
 package io.tailrace.router.lane;
 
-import io.tailrace.kafka.store.LaneKey;
-import io.tailrace.kafka.store.RowState;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.record.Place;
+import io.tailrace.kafka.store.LaneKey;
+import io.tailrace.kafka.store.RowState;
 import io.tailrace.router.lane.LaneEvent.Kind;
 import io.tailrace.router.lane.LaneStateMachine.Transition;
 import java.util.Optional;

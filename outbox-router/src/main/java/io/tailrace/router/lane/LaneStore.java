@@ -1,9 +1,9 @@
 package io.tailrace.router.lane;
 
-import io.tailrace.kafka.store.ByteReader;
-import io.tailrace.kafka.store.LaneKey;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Place;
+import io.tailrace.kafka.store.ByteReader;
+import io.tailrace.kafka.store.LaneKey;
 import io.tailrace.router.decode.InputLimits;
 import io.tailrace.router.metrics.TaskLaneMetrics;
 import java.util.function.BiPredicate;

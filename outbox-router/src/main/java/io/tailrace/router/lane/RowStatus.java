@@ -1,7 +1,7 @@
 package io.tailrace.router.lane;
 
-import io.tailrace.kafka.store.RowState;
 import io.tailrace.contract.record.Reason;
+import io.tailrace.kafka.store.RowState;
 import org.jspecify.annotations.Nullable;
 
 /**

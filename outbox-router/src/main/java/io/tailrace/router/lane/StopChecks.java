@@ -1,9 +1,9 @@
 package io.tailrace.router.lane;
 
-import io.tailrace.kafka.store.LaneKey;
-import io.tailrace.kafka.store.RowState;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Bytes;
+import io.tailrace.kafka.store.LaneKey;
+import io.tailrace.kafka.store.RowState;
 import java.time.Duration;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;

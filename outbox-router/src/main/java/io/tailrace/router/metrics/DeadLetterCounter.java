@@ -1,10 +1,10 @@
 package io.tailrace.router.metrics;
 
+import io.tailrace.contract.record.Bytes;
+import io.tailrace.contract.record.Reason;
 import io.tailrace.kafka.client.KafkaHeaders;
 import io.tailrace.kafka.deadletter.DeadLetterFold;
 import io.tailrace.kafka.deadletter.DeadLetterIds;
-import io.tailrace.contract.record.Bytes;
-import io.tailrace.contract.record.Reason;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 
 /**

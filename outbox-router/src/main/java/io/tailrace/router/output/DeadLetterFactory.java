@@ -32,8 +32,6 @@ import static io.tailrace.contract.header.HeaderName.STREAMS_TOPIC;
 import static io.tailrace.contract.header.HeaderName.TURN;
 import static io.tailrace.contract.header.HeaderName.WAIT;
 
-import io.tailrace.kafka.deadletter.DeadLetterIds;
-import io.tailrace.kafka.store.RawRecord;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.header.WireSize;
@@ -43,6 +41,8 @@ import io.tailrace.contract.record.Place;
 import io.tailrace.contract.record.RecordKind;
 import io.tailrace.contract.redact.SecretPaths;
 import io.tailrace.contract.retry.ErrorDetails;
+import io.tailrace.kafka.deadletter.DeadLetterIds;
+import io.tailrace.kafka.store.RawRecord;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;

@@ -10,7 +10,6 @@ import static io.tailrace.contract.header.HeaderName.SEQ;
 import static io.tailrace.contract.header.HeaderName.TURN;
 import static io.tailrace.contract.header.HeaderName.XID;
 
-import io.tailrace.kafka.store.RawRecord;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.header.EncodedHeaders;
 import io.tailrace.contract.header.HeaderName;
@@ -26,6 +25,7 @@ import io.tailrace.contract.redact.SecretMask;
 import io.tailrace.contract.redact.SecretPaths;
 import io.tailrace.contract.redact.Secrets;
 import io.tailrace.contract.retry.ErrorDetails;
+import io.tailrace.kafka.store.RawRecord;
 import io.tailrace.router.decode.DecodedRecord;
 import java.util.List;
 import java.util.Optional;

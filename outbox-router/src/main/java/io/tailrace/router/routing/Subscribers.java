@@ -1,7 +1,5 @@
 package io.tailrace.router.routing;
 
-import io.tailrace.kafka.subscription.Enrollment;
-import io.tailrace.kafka.subscription.Enrollments;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.Addresses;
@@ -13,6 +11,8 @@ import io.tailrace.contract.name.Namespace;
 import io.tailrace.contract.name.RowName;
 import io.tailrace.contract.route.OnDeadLetter;
 import io.tailrace.contract.route.RoutePattern;
+import io.tailrace.kafka.subscription.Enrollment;
+import io.tailrace.kafka.subscription.Enrollments;
 import io.tailrace.router.decode.DecodedRecord;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,11 +1,11 @@
 package io.tailrace.router.state;
 
+import io.tailrace.contract.record.Bytes;
+import io.tailrace.contract.record.Place;
 import io.tailrace.kafka.store.ByteReader;
 import io.tailrace.kafka.store.ByteWriter;
 import io.tailrace.kafka.store.LaneKey;
 import io.tailrace.kafka.store.RawRecord;
-import io.tailrace.contract.record.Bytes;
-import io.tailrace.contract.record.Place;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -1,9 +1,9 @@
 package io.tailrace.router.state;
 
-import io.tailrace.kafka.store.LaneKey;
-import io.tailrace.kafka.store.RawRecord;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.record.Place;
+import io.tailrace.kafka.store.LaneKey;
+import io.tailrace.kafka.store.RawRecord;
 import org.jspecify.annotations.Nullable;
 
 /** An entry in the router's index of due times: a scheduled command, or the timer of a key's queue of waiting rows. */

@@ -1,10 +1,10 @@
 package io.tailrace.router.state;
 
+import io.tailrace.contract.header.HeaderName;
+import io.tailrace.contract.record.Bytes;
 import io.tailrace.kafka.store.ByteReader;
 import io.tailrace.kafka.store.ByteWriter;
 import io.tailrace.kafka.store.LaneKey;
-import io.tailrace.contract.header.HeaderName;
-import io.tailrace.contract.record.Bytes;
 import io.tailrace.router.lane.ByteStore;
 import io.tailrace.router.lane.LaneTimers;
 import io.tailrace.router.lane.WorkBudget;

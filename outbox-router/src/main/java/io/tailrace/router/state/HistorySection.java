@@ -1,8 +1,8 @@
 package io.tailrace.router.state;
 
+import io.tailrace.contract.record.Bytes;
 import io.tailrace.kafka.store.ByteReader;
 import io.tailrace.kafka.store.ByteWriter;
-import io.tailrace.contract.record.Bytes;
 import io.tailrace.router.lane.ByteStore;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;

@@ -1,9 +1,9 @@
 package io.tailrace.router.state;
 
+import io.tailrace.contract.record.Place;
 import io.tailrace.kafka.store.ByteReader;
 import io.tailrace.kafka.store.ByteWriter;
 import io.tailrace.kafka.store.LaneKey;
-import io.tailrace.contract.record.Place;
 import io.tailrace.router.lane.ByteStore;
 import io.tailrace.router.lane.KeyFilter;
 import org.jspecify.annotations.Nullable;

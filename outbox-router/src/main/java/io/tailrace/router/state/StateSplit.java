@@ -1,11 +1,11 @@
 package io.tailrace.router.state;
 
+import io.tailrace.contract.name.Namespace;
+import io.tailrace.contract.record.Bytes;
 import io.tailrace.kafka.store.ByteReader;
 import io.tailrace.kafka.store.LaneKey;
 import io.tailrace.kafka.store.StoredRow;
 import io.tailrace.kafka.topic.KeyPartitions;
-import io.tailrace.contract.name.Namespace;
-import io.tailrace.contract.record.Bytes;
 import io.tailrace.router.lane.ByteStore;
 import java.util.HashMap;
 import java.util.List;

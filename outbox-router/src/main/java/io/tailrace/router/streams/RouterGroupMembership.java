@@ -1,9 +1,9 @@
 package io.tailrace.router.streams;
 
+import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.kafka.client.KafkaClients;
 import io.tailrace.kafka.offsets.RouterGroup;
-import io.tailrace.contract.config.TailraceConfig;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;

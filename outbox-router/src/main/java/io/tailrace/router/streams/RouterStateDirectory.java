@@ -1,10 +1,10 @@
 package io.tailrace.router.streams;
 
+import io.tailrace.contract.StartRefused;
+import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.kafka.client.FailureKinds;
 import io.tailrace.kafka.topic.TopicSpec;
-import io.tailrace.contract.StartRefused;
-import io.tailrace.contract.config.TailraceConfig;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;

@@ -1,12 +1,12 @@
 package io.tailrace.router.streams;
 
+import io.tailrace.contract.BackgroundLoop;
+import io.tailrace.contract.Health.State;
+import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.kafka.client.BackgroundTasks;
 import io.tailrace.kafka.offsets.CheckpointWriter;
 import io.tailrace.kafka.offsets.OffsetCheckpoint;
-import io.tailrace.contract.BackgroundLoop;
-import io.tailrace.contract.Health.State;
-import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.router.destination.DestinationMonitor;
 import io.tailrace.router.destination.IntakeGate;
 import io.tailrace.router.flow.RouterContext;

@@ -1,8 +1,8 @@
 package io.tailrace.router.streams;
 
+import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.kafka.client.KafkaPropertiesValidator;
 import io.tailrace.kafka.client.PropertyProblem;
-import io.tailrace.contract.config.KafkaConfig;
 import java.util.List;
 import org.apache.kafka.streams.StreamsConfig;
 

@@ -1,10 +1,10 @@
 package io.tailrace.router.streams;
 
+import io.tailrace.contract.config.RouterConfig;
+import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.kafka.client.ClientSettings;
 import io.tailrace.kafka.client.KafkaTimeouts;
 import io.tailrace.kafka.topic.TopicSpec;
-import io.tailrace.contract.config.RouterConfig;
-import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.router.topology.CommitPacer;
 import io.tailrace.router.topology.RouterTopology;
 import java.time.Duration;

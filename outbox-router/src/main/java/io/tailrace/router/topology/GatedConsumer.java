@@ -1,8 +1,8 @@
 package io.tailrace.router.topology;
 
+import io.tailrace.contract.Deadline;
 import io.tailrace.kafka.client.Throttling;
 import io.tailrace.kafka.client.Throttling.Traffic;
-import io.tailrace.contract.Deadline;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.HashSet;

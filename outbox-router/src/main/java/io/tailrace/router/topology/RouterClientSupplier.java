@@ -1,5 +1,6 @@
 package io.tailrace.router.topology;
 
+import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.kafka.client.ByteProducer;
 import io.tailrace.kafka.client.KafkaClients;
 import io.tailrace.kafka.client.Throttling;
@@ -7,7 +8,6 @@ import io.tailrace.kafka.client.Throttling.Traffic;
 import io.tailrace.kafka.offsets.OffsetJournal;
 import io.tailrace.kafka.topic.KeyPartitions;
 import io.tailrace.kafka.topic.StreamsAdmin;
-import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.router.destination.DestinationRegistry;
 import io.tailrace.router.destination.IntakeGate;
 import io.tailrace.router.destination.RejectionTracker;

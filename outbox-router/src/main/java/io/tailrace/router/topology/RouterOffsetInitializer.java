@@ -1,5 +1,8 @@
 package io.tailrace.router.topology;
 
+import io.tailrace.contract.StartRefused;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.name.Topics;
 import io.tailrace.kafka.client.FailureKinds;
 import io.tailrace.kafka.client.MetadataLag;
 import io.tailrace.kafka.offsets.GroupOffsetInitializer;
@@ -7,9 +10,6 @@ import io.tailrace.kafka.offsets.OffsetJournal;
 import io.tailrace.kafka.offsets.RewoundOffsets;
 import io.tailrace.kafka.offsets.TopicLosses;
 import io.tailrace.kafka.topic.PartitionCountCheck;
-import io.tailrace.contract.StartRefused;
-import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.contract.name.Topics;
 import io.tailrace.router.destination.ChannelStates;
 import java.time.Clock;
 import java.util.List;

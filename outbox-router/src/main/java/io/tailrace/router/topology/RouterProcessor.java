@@ -1,8 +1,8 @@
 package io.tailrace.router.topology;
 
+import io.tailrace.contract.record.Bytes;
 import io.tailrace.kafka.client.KafkaHeaders;
 import io.tailrace.kafka.store.RawRecord;
-import io.tailrace.contract.record.Bytes;
 import io.tailrace.router.flow.RouterContext;
 import io.tailrace.router.flow.TaskRouter;
 import io.tailrace.router.lane.ByteStore;

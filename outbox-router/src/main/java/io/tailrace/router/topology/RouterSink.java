@@ -1,7 +1,7 @@
 package io.tailrace.router.topology;
 
-import io.tailrace.kafka.client.KafkaHeaders;
 import io.tailrace.contract.record.Bytes;
+import io.tailrace.kafka.client.KafkaHeaders;
 import io.tailrace.router.output.OutgoingRecord;
 import java.time.InstantSource;
 import org.apache.kafka.streams.processor.api.ProcessorContext;

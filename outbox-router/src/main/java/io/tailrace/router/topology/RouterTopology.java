@@ -1,9 +1,9 @@
 package io.tailrace.router.topology;
 
-import io.tailrace.kafka.topic.TopicSpec;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.config.TopicsConfig;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.kafka.topic.TopicSpec;
 import io.tailrace.router.flow.RouterContext;
 import io.tailrace.router.output.OutgoingRecord;
 import java.util.List;

@@ -1,11 +1,11 @@
 package io.tailrace.router.topology;
 
-import io.tailrace.kafka.client.FailureKinds;
-import io.tailrace.kafka.client.KafkaErrors;
 import io.tailrace.contract.Health.State;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.StopSignal;
 import io.tailrace.contract.failure.FailureKind;
+import io.tailrace.kafka.client.FailureKinds;
+import io.tailrace.kafka.client.KafkaErrors;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Optional;

@@ -1,7 +1,7 @@
 package io.tailrace.router.topology;
 
-import io.tailrace.kafka.client.RestingConsumer;
 import io.tailrace.contract.Deadline;
+import io.tailrace.kafka.client.RestingConsumer;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Map;

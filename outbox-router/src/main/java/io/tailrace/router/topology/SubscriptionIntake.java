@@ -1,8 +1,8 @@
 package io.tailrace.router.topology;
 
-import io.tailrace.kafka.client.KafkaErrors;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.kafka.client.KafkaErrors;
 import io.tailrace.router.destination.ChannelStates;
 import java.time.Duration;
 import java.util.Collection;

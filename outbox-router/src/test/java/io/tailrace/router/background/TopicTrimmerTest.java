@@ -2,16 +2,16 @@ package io.tailrace.router.background;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.kafka.client.KafkaClients;
-import io.tailrace.kafka.client.KafkaHeaders;
-import io.tailrace.kafka.offsets.GroupOffsetInitializer;
-import io.tailrace.kafka.topic.OperationsTopic;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.config.RoutesConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.retry.RetryPolicy;
+import io.tailrace.kafka.client.KafkaClients;
+import io.tailrace.kafka.client.KafkaHeaders;
+import io.tailrace.kafka.offsets.GroupOffsetInitializer;
+import io.tailrace.kafka.topic.OperationsTopic;
 import io.tailrace.router.background.TopicTrimmer.ReaderGroups;
 import io.tailrace.router.topology.RouterTestConfigs;
 import io.tailrace.testkit.RealParts;

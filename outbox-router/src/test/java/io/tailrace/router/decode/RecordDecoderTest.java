@@ -2,13 +2,13 @@ package io.tailrace.router.decode;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.kafka.store.RawRecord;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Place;
 import io.tailrace.contract.record.Reason;
 import io.tailrace.contract.record.RecordKind;
+import io.tailrace.kafka.store.RawRecord;
 import java.util.EnumSet;
 import java.util.Map;
 import java.util.Random;

@@ -2,10 +2,10 @@ package io.tailrace.router.destination;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.kafka.client.KafkaHeaders;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.Reason;
+import io.tailrace.kafka.client.KafkaHeaders;
 import io.tailrace.router.output.OutgoingRecord;
 import java.time.Duration;
 import java.util.List;

@@ -3,9 +3,9 @@ package io.tailrace.router.destination;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.kafka.topic.TopicView;
-import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.router.routing.DestinationStatus;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;

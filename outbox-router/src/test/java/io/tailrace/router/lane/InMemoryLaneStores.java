@@ -1,9 +1,9 @@
 package io.tailrace.router.lane;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import io.tailrace.kafka.store.LaneKey;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Place;
+import io.tailrace.kafka.store.LaneKey;
 import io.tailrace.router.decode.InputLimits;
 import io.tailrace.router.metrics.RouterMetrics;
 import io.tailrace.router.metrics.TaskLaneMetrics;

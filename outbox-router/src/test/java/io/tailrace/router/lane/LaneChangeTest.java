@@ -3,11 +3,11 @@ package io.tailrace.router.lane;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.tailrace.contract.header.Headers;
+import io.tailrace.contract.record.Place;
 import io.tailrace.kafka.store.LaneKey;
 import io.tailrace.kafka.store.RawRecord;
 import io.tailrace.kafka.store.RowState;
-import io.tailrace.contract.header.Headers;
-import io.tailrace.contract.record.Place;
 import io.tailrace.router.lane.LaneEvent.Kind;
 import java.util.ArrayList;
 import java.util.List;

@@ -2,10 +2,10 @@ package io.tailrace.router.lane;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.kafka.store.LaneKey;
-import io.tailrace.kafka.store.RawRecord;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.Place;
+import io.tailrace.kafka.store.LaneKey;
+import io.tailrace.kafka.store.RawRecord;
 import io.tailrace.router.lane.LaneEvent.Kind;
 import java.util.ArrayList;
 import java.util.List;

@@ -13,13 +13,13 @@ import static io.tailrace.router.lane.LaneStateMachine.Transition.RESCHEDULE;
 import static io.tailrace.router.lane.LaneStateMachine.Transition.STOP;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.kafka.store.LaneKey;
-import io.tailrace.kafka.store.RawRecord;
-import io.tailrace.kafka.store.RowState;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.Place;
 import io.tailrace.contract.record.Reason;
+import io.tailrace.kafka.store.LaneKey;
+import io.tailrace.kafka.store.RawRecord;
+import io.tailrace.kafka.store.RowState;
 import io.tailrace.router.lane.LaneEvent.Kind;
 import io.tailrace.router.lane.LaneStateMachine.Transition;
 import java.util.ArrayList;

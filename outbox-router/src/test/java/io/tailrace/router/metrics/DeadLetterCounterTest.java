@@ -3,14 +3,14 @@ package io.tailrace.router.metrics;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import io.tailrace.kafka.client.KafkaHeaders;
-import io.tailrace.kafka.deadletter.DeadLetterIds;
-import io.tailrace.kafka.deadletter.DeadLetterLog;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Reason;
+import io.tailrace.kafka.client.KafkaHeaders;
+import io.tailrace.kafka.deadletter.DeadLetterIds;
+import io.tailrace.kafka.deadletter.DeadLetterLog;
 import io.tailrace.testkit.TestSeed;
 import java.time.Clock;
 import java.util.Collections;

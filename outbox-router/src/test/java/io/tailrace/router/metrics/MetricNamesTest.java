@@ -3,12 +3,12 @@ package io.tailrace.router.metrics;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import io.tailrace.kafka.offsets.TopicLosses;
 import io.tailrace.contract.config.RoutesConfig;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Reason;
 import io.tailrace.contract.retry.RetryPolicy;
+import io.tailrace.kafka.offsets.TopicLosses;
 import io.tailrace.router.OutboxRouter;
 import io.tailrace.router.topology.RouterTestConfigs;
 import io.tailrace.testkit.MetricsReference;

@@ -2,7 +2,6 @@ package io.tailrace.router.output;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.kafka.store.RawRecord;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.Bytes;
@@ -10,6 +9,7 @@ import io.tailrace.contract.record.Place;
 import io.tailrace.contract.record.Reason;
 import io.tailrace.contract.record.RecordKind;
 import io.tailrace.contract.retry.ErrorDetails;
+import io.tailrace.kafka.store.RawRecord;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;

@@ -2,9 +2,9 @@ package io.tailrace.router.output;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.kafka.client.KafkaHeaders;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.Bytes;
+import io.tailrace.kafka.client.KafkaHeaders;
 import java.util.Random;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;

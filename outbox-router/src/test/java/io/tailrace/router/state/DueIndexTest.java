@@ -2,12 +2,12 @@ package io.tailrace.router.state;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.kafka.store.LaneKey;
-import io.tailrace.kafka.store.RawRecord;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Place;
+import io.tailrace.kafka.store.LaneKey;
+import io.tailrace.kafka.store.RawRecord;
 import io.tailrace.router.lane.MemoryStore;
 import io.tailrace.router.lane.WorkBudget;
 import java.util.ArrayList;

@@ -2,8 +2,8 @@ package io.tailrace.router.state;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.kafka.store.LaneKey;
 import io.tailrace.contract.record.Place;
+import io.tailrace.kafka.store.LaneKey;
 import io.tailrace.router.lane.MemoryStore;
 import java.util.List;
 import org.junit.jupiter.api.Test;

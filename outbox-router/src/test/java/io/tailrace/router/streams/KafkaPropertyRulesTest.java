@@ -2,12 +2,12 @@ package io.tailrace.router.streams;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.kafka.client.KafkaPropertiesValidator;
-import io.tailrace.kafka.client.KafkaPropertyRules;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.config.RoutesConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.retry.RetryPolicy;
+import io.tailrace.kafka.client.KafkaPropertiesValidator;
+import io.tailrace.kafka.client.KafkaPropertyRules;
 import io.tailrace.router.topology.RouterTestConfigs;
 import java.nio.file.Path;
 import java.time.Duration;

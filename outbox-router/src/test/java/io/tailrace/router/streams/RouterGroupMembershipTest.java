@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.awaitility.Awaitility.await;
 
-import io.tailrace.kafka.client.AdminCalls;
-import io.tailrace.kafka.client.ClientSettings;
-import io.tailrace.kafka.offsets.RouterGroup;
 import io.tailrace.contract.config.RoutesConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.retry.RetryPolicy;
+import io.tailrace.kafka.client.AdminCalls;
+import io.tailrace.kafka.client.ClientSettings;
+import io.tailrace.kafka.offsets.RouterGroup;
 import io.tailrace.router.topology.RouterTestConfigs;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;

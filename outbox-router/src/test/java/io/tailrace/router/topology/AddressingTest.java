@@ -3,8 +3,6 @@ package io.tailrace.router.topology;
 import static io.tailrace.router.topology.RouterTestDriver.START;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.kafka.subscription.Enrollment;
-import io.tailrace.kafka.subscription.Enrollments;
 import io.tailrace.contract.config.RoutesConfig;
 import io.tailrace.contract.header.Addresses;
 import io.tailrace.contract.header.HeaderName;
@@ -12,6 +10,8 @@ import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.RecordKind;
 import io.tailrace.contract.route.OnDeadLetter;
+import io.tailrace.kafka.subscription.Enrollment;
+import io.tailrace.kafka.subscription.Enrollments;
 import io.tailrace.router.routing.DestinationStatus;
 import io.tailrace.router.routing.Subscribers;
 import java.time.Duration;

@@ -16,11 +16,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
 
-import io.tailrace.kafka.store.UnusableStateException;
 import io.tailrace.contract.config.RoutesConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.RecordKind;
+import io.tailrace.kafka.store.UnusableStateException;
 import io.tailrace.router.lane.LaneLimits;
 import io.tailrace.router.routing.DestinationStatus;
 import java.time.Duration;

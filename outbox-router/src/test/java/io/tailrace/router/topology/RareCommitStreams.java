@@ -1,8 +1,8 @@
 package io.tailrace.router.topology;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import io.tailrace.kafka.client.Throttling;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.kafka.client.Throttling;
 import io.tailrace.router.destination.DestinationRegistry;
 import io.tailrace.router.destination.IntakeGate;
 import io.tailrace.router.destination.RejectionTracker;

@@ -8,8 +8,6 @@ import static io.tailrace.contract.header.HeaderName.REASON;
 import static io.tailrace.contract.header.HeaderName.REPLAY_ID;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.kafka.subscription.Enrollment;
-import io.tailrace.kafka.subscription.Enrollments;
 import io.tailrace.contract.config.RedactConfig;
 import io.tailrace.contract.config.RoutesConfig;
 import io.tailrace.contract.config.RoutesConfig.Default;
@@ -20,6 +18,8 @@ import io.tailrace.contract.header.VerbatimHeaders;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.RecordKind;
 import io.tailrace.contract.route.OnDeadLetter;
+import io.tailrace.kafka.subscription.Enrollment;
+import io.tailrace.kafka.subscription.Enrollments;
 import io.tailrace.router.routing.DestinationStatus;
 import io.tailrace.router.routing.Subscribers;
 import io.tailrace.router.topology.RouterTestDriver.OutputRecord;

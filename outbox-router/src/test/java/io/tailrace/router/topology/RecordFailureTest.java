@@ -4,8 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import io.tailrace.kafka.store.RawRecord;
-import io.tailrace.kafka.store.UnusableStateException;
 import io.tailrace.contract.config.RoutesConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
@@ -16,6 +14,8 @@ import io.tailrace.contract.record.RecordKind;
 import io.tailrace.contract.redact.Secrets;
 import io.tailrace.contract.retry.RetryPolicy;
 import io.tailrace.contract.route.OnDeadLetter;
+import io.tailrace.kafka.store.RawRecord;
+import io.tailrace.kafka.store.UnusableStateException;
 import io.tailrace.router.decode.InputLimits;
 import io.tailrace.router.flow.RouterContext;
 import io.tailrace.router.flow.RowPolicies;

@@ -16,8 +16,6 @@ import static io.tailrace.contract.header.HeaderName.TURN;
 import static io.tailrace.contract.header.HeaderName.WAIT;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.kafka.subscription.Enrollment;
-import io.tailrace.kafka.subscription.Enrollments;
 import io.tailrace.contract.config.RedactConfig;
 import io.tailrace.contract.config.RedactConfig.Scrub;
 import io.tailrace.contract.config.RoutesConfig;
@@ -28,6 +26,8 @@ import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.RecordKind;
 import io.tailrace.contract.route.OnDeadLetter;
+import io.tailrace.kafka.subscription.Enrollment;
+import io.tailrace.kafka.subscription.Enrollments;
 import io.tailrace.router.routing.Subscribers;
 import java.time.Duration;
 import java.time.Instant;

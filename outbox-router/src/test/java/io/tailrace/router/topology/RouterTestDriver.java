@@ -1,7 +1,6 @@
 package io.tailrace.router.topology;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import io.tailrace.kafka.client.KafkaHeaders;
 import io.tailrace.contract.config.RedactConfig;
 import io.tailrace.contract.config.RoutesConfig;
 import io.tailrace.contract.config.SubscriptionConfig;
@@ -13,6 +12,7 @@ import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.RecordKind;
 import io.tailrace.contract.retry.RetryPolicy;
 import io.tailrace.contract.route.OnDeadLetter;
+import io.tailrace.kafka.client.KafkaHeaders;
 import io.tailrace.router.decode.InputLimits;
 import io.tailrace.router.flow.RouterContext;
 import io.tailrace.router.flow.RowPolicies;

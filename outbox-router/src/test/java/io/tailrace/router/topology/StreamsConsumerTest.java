@@ -2,8 +2,8 @@ package io.tailrace.router.topology;
 
 import static org.awaitility.Awaitility.await;
 
-import io.tailrace.kafka.client.ClientSettings;
 import io.tailrace.contract.config.KafkaConfig;
+import io.tailrace.kafka.client.ClientSettings;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import java.time.Duration;

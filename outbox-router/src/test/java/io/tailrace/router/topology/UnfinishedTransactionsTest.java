@@ -4,13 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.tailrace.contract.config.RoutesConfig;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.retry.RetryPolicy;
 import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.kafka.client.ClientSettings;
 import io.tailrace.kafka.client.Throttling;
 import io.tailrace.kafka.topic.KeyPartitions;
-import io.tailrace.contract.config.RoutesConfig;
-import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.contract.retry.RetryPolicy;
 import io.tailrace.localservers.EmbeddedBroker;
 import io.tailrace.router.background.HangingTransactionMonitor;
 import io.tailrace.router.destination.RejectionTracker;

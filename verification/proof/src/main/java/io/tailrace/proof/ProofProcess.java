@@ -1,7 +1,7 @@
 package io.tailrace.proof;
 
-import io.tailrace.localservers.harness.JavaProcess;
 import io.tailrace.engine.CdcEngine;
+import io.tailrace.localservers.harness.JavaProcess;
 import io.tailrace.proof.child.ParentChannel;
 import java.nio.file.Path;
 import java.sql.SQLException;

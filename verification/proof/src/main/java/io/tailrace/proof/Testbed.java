@@ -1,12 +1,12 @@
 package io.tailrace.proof;
 
+import io.tailrace.contract.config.RoutesConfig;
+import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.kafka.client.ClientSettings;
 import io.tailrace.kafka.topic.TopicCatalog;
 import io.tailrace.kafka.topic.TopicProvisioner;
 import io.tailrace.kafka.topic.TopicSpec;
-import io.tailrace.contract.config.RoutesConfig;
-import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.localservers.EmbeddedPostgres;
 import io.tailrace.localservers.harness.BrokerJvm;
 import io.tailrace.localservers.harness.JavaProcess;

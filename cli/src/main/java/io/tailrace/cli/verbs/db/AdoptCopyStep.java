@@ -1,9 +1,5 @@
 package io.tailrace.cli.verbs.db;
 
-import io.tailrace.kafka.read.NewestPosition;
-import io.tailrace.kafka.topic.OperationsTopic;
-import io.tailrace.kafka.topic.RecordedDestinations;
-import io.tailrace.kafka.topic.TopicDefaults;
 import io.tailrace.cli.verbs.OperatorOptions;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;
@@ -15,6 +11,10 @@ import io.tailrace.engine.EngineOperations;
 import io.tailrace.engine.publish.EngineTopics;
 import io.tailrace.engine.publish.RivalEngineCheck;
 import io.tailrace.engine.recovery.RecoveryRequest;
+import io.tailrace.kafka.read.NewestPosition;
+import io.tailrace.kafka.topic.OperationsTopic;
+import io.tailrace.kafka.topic.RecordedDestinations;
+import io.tailrace.kafka.topic.TopicDefaults;
 import io.tailrace.postgres.CopyCheck;
 import io.tailrace.postgres.DataOrigin;
 import io.tailrace.postgres.format.PositionJson;

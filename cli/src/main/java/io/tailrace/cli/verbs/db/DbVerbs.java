@@ -1,6 +1,5 @@
 package io.tailrace.cli.verbs.db;
 
-import io.tailrace.kafka.topic.TopicDefaults;
 import io.tailrace.cli.movein.MovedTableAdmin;
 import io.tailrace.cli.options.ConfigOption;
 import io.tailrace.cli.options.MultiSourceOption;
@@ -16,6 +15,7 @@ import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.engine.EngineOperations;
 import io.tailrace.engine.publish.RawProducer;
+import io.tailrace.kafka.topic.TopicDefaults;
 import io.tailrace.postgres.ConnectFailure;
 import io.tailrace.postgres.SessionPurpose;
 import io.tailrace.postgres.Sessions;

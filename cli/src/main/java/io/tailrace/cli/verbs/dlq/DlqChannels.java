@@ -1,10 +1,10 @@
 package io.tailrace.cli.verbs.dlq;
 
-import io.tailrace.kafka.client.KafkaErrors;
 import io.tailrace.cli.output.ExitCodes;
 import io.tailrace.cli.output.ProgramName;
 import io.tailrace.contract.SafeText;
 import io.tailrace.contract.StartRefused;
+import io.tailrace.kafka.client.KafkaErrors;
 import io.tailrace.operations.OperationFailedException;
 import io.tailrace.operations.deadletter.DeadLetter;
 import io.tailrace.operations.deadletter.DeadLetterFilter;

@@ -1,10 +1,5 @@
 package io.tailrace.cli.verbs.inspect;
 
-import io.tailrace.kafka.client.ClientSettings;
-import io.tailrace.kafka.client.ReplicationCheck;
-import io.tailrace.kafka.client.ReplicationCheck.TooFewBrokers;
-import io.tailrace.kafka.client.SharedKafka;
-import io.tailrace.kafka.topic.TopicDefaults;
 import io.tailrace.cli.options.MultiSourceOption;
 import io.tailrace.cli.options.ServerProbe;
 import io.tailrace.cli.options.WatchOption;
@@ -18,6 +13,11 @@ import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.engine.EngineOperations;
+import io.tailrace.kafka.client.ClientSettings;
+import io.tailrace.kafka.client.ReplicationCheck;
+import io.tailrace.kafka.client.ReplicationCheck.TooFewBrokers;
+import io.tailrace.kafka.client.SharedKafka;
+import io.tailrace.kafka.topic.TopicDefaults;
 import io.tailrace.operations.Discovery;
 import io.tailrace.operations.RowState;
 import io.tailrace.operations.deadletter.DeadLetterSummary;

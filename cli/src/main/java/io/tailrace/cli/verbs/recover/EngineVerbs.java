@@ -1,8 +1,5 @@
 package io.tailrace.cli.verbs.recover;
 
-import io.tailrace.kafka.client.ReplicationCheck;
-import io.tailrace.kafka.client.ReplicationCheck.TooFewBrokers;
-import io.tailrace.kafka.topic.TopicDefaults;
 import io.tailrace.cli.options.ServerProbe;
 import io.tailrace.cli.output.ExitCodes;
 import io.tailrace.cli.output.ProgramName;
@@ -18,6 +15,9 @@ import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.engine.EngineOperations;
 import io.tailrace.engine.recovery.RecoveryReport;
 import io.tailrace.engine.recovery.RecoveryRequest;
+import io.tailrace.kafka.client.ReplicationCheck;
+import io.tailrace.kafka.client.ReplicationCheck.TooFewBrokers;
+import io.tailrace.kafka.topic.TopicDefaults;
 import java.sql.SQLException;
 import java.time.Clock;
 import java.time.Instant;

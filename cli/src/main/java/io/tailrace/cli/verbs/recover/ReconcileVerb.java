@@ -1,6 +1,5 @@
 package io.tailrace.cli.verbs.recover;
 
-import io.tailrace.kafka.offsets.TopicLosses;
 import io.tailrace.cli.options.NameConverter;
 import io.tailrace.cli.options.ServerProbe;
 import io.tailrace.cli.output.ExitCodes;
@@ -13,6 +12,7 @@ import io.tailrace.cli.verbs.TimeWindowOptions;
 import io.tailrace.cli.verbs.Verb;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.kafka.offsets.TopicLosses;
 import io.tailrace.operations.TimeWindow;
 import io.tailrace.operations.reconcile.Reconciliation;
 import java.time.Clock;

@@ -1,7 +1,5 @@
 package io.tailrace.cli.verbs.recover;
 
-import io.tailrace.kafka.client.KafkaErrors;
-import io.tailrace.kafka.topic.RecordedRules;
 import io.tailrace.cli.options.MultiSourceOption;
 import io.tailrace.cli.options.ServerProbe;
 import io.tailrace.cli.output.ExitCodes;
@@ -17,6 +15,8 @@ import io.tailrace.contract.config.Durations;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.engine.EngineOperations;
+import io.tailrace.kafka.client.KafkaErrors;
+import io.tailrace.kafka.topic.RecordedRules;
 import io.tailrace.operations.CopyGuard;
 import io.tailrace.operations.Discovery;
 import io.tailrace.operations.OperationFailedException;

@@ -1,9 +1,5 @@
 package io.tailrace.cli.verbs.setup;
 
-import io.tailrace.kafka.client.ClusterCheck;
-import io.tailrace.kafka.client.KafkaPropertiesValidator;
-import io.tailrace.kafka.client.ReplicationCheck;
-import io.tailrace.kafka.client.ReplicationCheck.TooFewBrokers;
 import io.tailrace.cli.options.ConfigOption;
 import io.tailrace.cli.output.ExitCodes;
 import io.tailrace.cli.output.ResultPrinter.OutputRow;
@@ -16,6 +12,10 @@ import io.tailrace.contract.config.IneffectiveSettings;
 import io.tailrace.contract.config.Problem;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.executor.ExecutorChecks;
+import io.tailrace.kafka.client.ClusterCheck;
+import io.tailrace.kafka.client.KafkaPropertiesValidator;
+import io.tailrace.kafka.client.ReplicationCheck;
+import io.tailrace.kafka.client.ReplicationCheck.TooFewBrokers;
 import io.tailrace.runtime.config.InvalidConfigException;
 import java.io.PrintWriter;
 import java.net.URI;

@@ -1,9 +1,5 @@
 package io.tailrace.cli.verbs.setup;
 
-import io.tailrace.kafka.client.KafkaClients;
-import io.tailrace.kafka.client.Shared;
-import io.tailrace.kafka.client.SharedKafka;
-import io.tailrace.kafka.topic.TopicDefaults;
 import io.tailrace.cli.options.ConfigOption;
 import io.tailrace.cli.options.ServerProbe;
 import io.tailrace.cli.output.ExitCodes;
@@ -17,6 +13,10 @@ import io.tailrace.contract.Deadline;
 import io.tailrace.contract.Plural;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.kafka.client.KafkaClients;
+import io.tailrace.kafka.client.Shared;
+import io.tailrace.kafka.client.SharedKafka;
+import io.tailrace.kafka.topic.TopicDefaults;
 import java.sql.SQLException;
 import java.time.Clock;
 import java.time.Duration;

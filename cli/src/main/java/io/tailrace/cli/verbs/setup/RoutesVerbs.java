@@ -1,7 +1,5 @@
 package io.tailrace.cli.verbs.setup;
 
-import io.tailrace.kafka.client.KafkaHeaders;
-import io.tailrace.kafka.read.TopicTail;
 import io.tailrace.cli.options.ConfigOption;
 import io.tailrace.cli.options.ServerProbe;
 import io.tailrace.cli.output.ExitCodes;
@@ -21,6 +19,8 @@ import io.tailrace.contract.redact.DeclaredSecret;
 import io.tailrace.contract.redact.SecretPaths;
 import io.tailrace.contract.redact.Secrets;
 import io.tailrace.contract.retry.RetryPolicy;
+import io.tailrace.kafka.client.KafkaHeaders;
+import io.tailrace.kafka.read.TopicTail;
 import io.tailrace.operations.OperationFailedException;
 import io.tailrace.operations.OperatorDatabase;
 import io.tailrace.operations.StoredSecrets;

@@ -1,7 +1,7 @@
 package io.tailrace.kafka.client;
 
-import io.tailrace.kafka.client.Throttling.Traffic;
 import io.tailrace.contract.Daemons;
+import io.tailrace.kafka.client.Throttling.Traffic;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.Future;

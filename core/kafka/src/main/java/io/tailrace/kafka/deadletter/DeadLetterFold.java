@@ -1,9 +1,9 @@
 package io.tailrace.kafka.deadletter;
 
-import io.tailrace.kafka.client.KafkaHeaders;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.Bytes;
+import io.tailrace.kafka.client.KafkaHeaders;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 
 /**

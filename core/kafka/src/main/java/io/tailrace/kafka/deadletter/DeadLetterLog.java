@@ -1,10 +1,10 @@
 package io.tailrace.kafka.deadletter;
 
+import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.kafka.client.KafkaClients;
 import io.tailrace.kafka.read.CompactedTopicReader;
 import io.tailrace.kafka.read.CompactedTopicReader.LatestRecord;
 import io.tailrace.kafka.topic.KeyPartitions;
-import io.tailrace.contract.config.TailraceConfig;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.LinkedHashMap;

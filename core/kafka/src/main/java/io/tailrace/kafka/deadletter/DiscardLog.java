@@ -1,13 +1,13 @@
 package io.tailrace.kafka.deadletter;
 
-import io.tailrace.kafka.client.KafkaHeaders;
-import io.tailrace.kafka.read.CompactedTopicReader;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.name.OperationsKey;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Reason;
+import io.tailrace.kafka.client.KafkaHeaders;
+import io.tailrace.kafka.read.CompactedTopicReader;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.Set;

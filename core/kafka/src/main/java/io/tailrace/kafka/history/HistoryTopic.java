@@ -1,8 +1,8 @@
 package io.tailrace.kafka.history;
 
-import io.tailrace.kafka.topic.TopicSpec;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.config.TopicsConfig;
+import io.tailrace.kafka.topic.TopicSpec;
 import java.time.Duration;
 import java.util.Optional;
 import org.apache.kafka.clients.producer.ProducerRecord;

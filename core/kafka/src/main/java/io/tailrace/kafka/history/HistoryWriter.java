@@ -1,5 +1,9 @@
 package io.tailrace.kafka.history;
 
+import io.tailrace.contract.BackgroundLoop;
+import io.tailrace.contract.StartRefused;
+import io.tailrace.contract.config.KafkaConfig;
+import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.kafka.client.ClientSettings;
 import io.tailrace.kafka.client.FailureKinds;
@@ -9,10 +13,6 @@ import io.tailrace.kafka.client.LoginRetryingProducer;
 import io.tailrace.kafka.client.Shared;
 import io.tailrace.kafka.client.SharedKafka;
 import io.tailrace.kafka.topic.TopicProvisioner;
-import io.tailrace.contract.BackgroundLoop;
-import io.tailrace.contract.StartRefused;
-import io.tailrace.contract.config.KafkaConfig;
-import io.tailrace.contract.config.TailraceConfig;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;

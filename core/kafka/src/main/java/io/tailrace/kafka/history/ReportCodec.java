@@ -1,14 +1,14 @@
 package io.tailrace.kafka.history;
 
-import io.tailrace.kafka.store.ByteReader;
-import io.tailrace.kafka.store.ByteWriter;
-import io.tailrace.kafka.store.UnusableStateException;
 import io.tailrace.contract.history.Incident;
 import io.tailrace.contract.history.OutcomeCounts;
 import io.tailrace.contract.history.Reporter;
 import io.tailrace.contract.history.Subject;
 import io.tailrace.contract.history.Times;
 import io.tailrace.contract.record.Bytes;
+import io.tailrace.kafka.store.ByteReader;
+import io.tailrace.kafka.store.ByteWriter;
+import io.tailrace.kafka.store.UnusableStateException;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;

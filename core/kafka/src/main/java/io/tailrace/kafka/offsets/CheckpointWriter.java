@@ -1,16 +1,16 @@
 package io.tailrace.kafka.offsets;
 
-import io.tailrace.kafka.client.BackgroundTasks;
-import io.tailrace.kafka.client.KafkaClients;
-import io.tailrace.kafka.topic.PartitionCountCheck;
-import io.tailrace.kafka.topic.TopicCatalog;
-import io.tailrace.kafka.topic.TopicSpec;
 import io.tailrace.contract.BackgroundLoop;
 import io.tailrace.contract.Daemons;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.kafka.client.BackgroundTasks;
+import io.tailrace.kafka.client.KafkaClients;
+import io.tailrace.kafka.topic.PartitionCountCheck;
+import io.tailrace.kafka.topic.TopicCatalog;
+import io.tailrace.kafka.topic.TopicSpec;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,8 +1,8 @@
 package io.tailrace.kafka.offsets;
 
+import io.tailrace.contract.record.Bytes;
 import io.tailrace.kafka.store.ByteReader;
 import io.tailrace.kafka.store.ByteWriter;
-import io.tailrace.contract.record.Bytes;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;

@@ -1,13 +1,13 @@
 package io.tailrace.kafka.offsets;
 
-import io.tailrace.kafka.client.AdminCalls;
-import io.tailrace.kafka.read.TopicScanner;
-import io.tailrace.kafka.topic.KeyPartitions;
-import io.tailrace.kafka.topic.OperationsTopic;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.OperationsKey;
+import io.tailrace.kafka.client.AdminCalls;
+import io.tailrace.kafka.read.TopicScanner;
+import io.tailrace.kafka.topic.KeyPartitions;
+import io.tailrace.kafka.topic.OperationsTopic;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;

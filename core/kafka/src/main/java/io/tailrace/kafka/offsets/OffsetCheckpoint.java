@@ -1,12 +1,12 @@
 package io.tailrace.kafka.offsets;
 
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.name.OperationsKey;
 import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.kafka.client.ClientSettings;
 import io.tailrace.kafka.client.KafkaClients;
 import io.tailrace.kafka.topic.OperationsTopic;
 import io.tailrace.kafka.topic.TopicProvisioner;
-import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.contract.name.OperationsKey;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;

@@ -1,14 +1,14 @@
 package io.tailrace.kafka.offsets;
 
+import io.tailrace.contract.StartRefused;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.record.Bytes;
 import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.kafka.read.TopicScanner;
 import io.tailrace.kafka.topic.OperationsTopic;
 import io.tailrace.kafka.topic.TopicCatalog;
 import io.tailrace.kafka.topic.TopicProvisioner;
 import io.tailrace.kafka.topic.TopicSpec;
-import io.tailrace.contract.StartRefused;
-import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.contract.record.Bytes;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

@@ -1,9 +1,9 @@
 package io.tailrace.kafka.offsets;
 
+import io.tailrace.contract.record.Bytes;
 import io.tailrace.kafka.store.ByteReader;
 import io.tailrace.kafka.store.ByteWriter;
 import io.tailrace.kafka.store.UnusableStateException;
-import io.tailrace.contract.record.Bytes;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.tailrace.kafka.offsets;
 
-import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.kafka.client.AdminCalls;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

@@ -1,7 +1,7 @@
 package io.tailrace.kafka.offsets;
 
-import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.contract.name.Namespace;
+import io.tailrace.kafka.client.AdminCalls;
 import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;

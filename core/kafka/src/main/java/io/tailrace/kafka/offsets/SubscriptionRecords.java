@@ -1,8 +1,8 @@
 package io.tailrace.kafka.offsets;
 
-import io.tailrace.kafka.topic.OperationsTopic;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.OperationsKey;
+import io.tailrace.kafka.topic.OperationsTopic;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

@@ -1,12 +1,12 @@
 package io.tailrace.kafka.offsets;
 
+import io.tailrace.contract.config.SourceConfig;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.name.OperationsKey;
 import io.tailrace.kafka.topic.OperationsTopic;
 import io.tailrace.kafka.topic.TopicCatalog;
 import io.tailrace.kafka.topic.TopicGeneration;
 import io.tailrace.kafka.topic.TopicSpec;
-import io.tailrace.contract.config.SourceConfig;
-import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.contract.name.OperationsKey;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;

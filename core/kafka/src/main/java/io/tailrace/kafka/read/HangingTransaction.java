@@ -1,7 +1,7 @@
 package io.tailrace.kafka.read;
 
-import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.contract.config.KafkaConfig;
+import io.tailrace.kafka.client.AdminCalls;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;

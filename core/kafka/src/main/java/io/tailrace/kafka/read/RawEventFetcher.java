@@ -1,12 +1,12 @@
 package io.tailrace.kafka.read;
 
-import io.tailrace.kafka.client.KafkaHeaders;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.event.StoredEvent;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.PayloadForm;
+import io.tailrace.kafka.client.KafkaHeaders;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

@@ -1,8 +1,8 @@
 package io.tailrace.kafka.read;
 
+import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.kafka.client.KafkaClients;
-import io.tailrace.contract.config.KafkaConfig;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;

@@ -1,8 +1,8 @@
 package io.tailrace.kafka.read;
 
+import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.kafka.client.ClientSettings;
 import io.tailrace.kafka.client.KafkaClients;
-import io.tailrace.contract.config.KafkaConfig;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;

@@ -1,7 +1,7 @@
 package io.tailrace.kafka.subscription;
 
-import io.tailrace.kafka.subscription.Enrollment.Span;
 import io.tailrace.contract.route.OnDeadLetter;
+import io.tailrace.kafka.subscription.Enrollment.Span;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;

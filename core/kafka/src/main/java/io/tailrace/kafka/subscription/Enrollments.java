@@ -1,5 +1,9 @@
 package io.tailrace.kafka.subscription;
 
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.header.Addresses;
+import io.tailrace.contract.name.OperationsKey;
+import io.tailrace.contract.name.Topics;
 import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.kafka.client.ClientSettings;
 import io.tailrace.kafka.client.KafkaClients;
@@ -7,10 +11,6 @@ import io.tailrace.kafka.client.KafkaHeaders;
 import io.tailrace.kafka.topic.KeyPartitions;
 import io.tailrace.kafka.topic.OperationsTopic;
 import io.tailrace.kafka.topic.PartitionHistory;
-import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.contract.header.Addresses;
-import io.tailrace.contract.name.OperationsKey;
-import io.tailrace.contract.name.Topics;
 import java.time.DateTimeException;
 import java.util.HashMap;
 import java.util.Map;

@@ -1,14 +1,14 @@
 package io.tailrace.kafka.subscription;
 
-import io.tailrace.kafka.deadletter.DeadLetterIds;
-import io.tailrace.kafka.deadletter.DeadLetterLog;
-import io.tailrace.kafka.deadletter.DiscardLog;
-import io.tailrace.kafka.read.CompactedTopicReader;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.name.RowName;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.kafka.deadletter.DeadLetterIds;
+import io.tailrace.kafka.deadletter.DeadLetterLog;
+import io.tailrace.kafka.deadletter.DiscardLog;
+import io.tailrace.kafka.read.CompactedTopicReader;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;

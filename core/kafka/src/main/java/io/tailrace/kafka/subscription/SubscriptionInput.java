@@ -1,11 +1,11 @@
 package io.tailrace.kafka.subscription;
 
-import io.tailrace.kafka.client.KafkaHeaders;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.Addresses;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.name.RowName;
 import io.tailrace.contract.route.RoutePattern;
+import io.tailrace.kafka.client.KafkaHeaders;
 import java.util.List;
 import java.util.OptionalInt;
 import org.apache.kafka.clients.consumer.ConsumerRecord;

@@ -2,6 +2,13 @@ package io.tailrace.kafka.subscription;
 
 import static io.tailrace.kafka.subscription.RefusedEvents.READ_TIMEOUT;
 
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.header.HeaderName;
+import io.tailrace.contract.header.Headers;
+import io.tailrace.contract.name.Topics;
+import io.tailrace.contract.record.Bytes;
+import io.tailrace.contract.record.Place;
+import io.tailrace.contract.record.RecordKind;
 import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.kafka.client.KafkaClients;
 import io.tailrace.kafka.client.KafkaHeaders;
@@ -14,13 +21,6 @@ import io.tailrace.kafka.store.LaneKey;
 import io.tailrace.kafka.store.StoredRowPrefix;
 import io.tailrace.kafka.topic.KeyPartitions;
 import io.tailrace.kafka.topic.PartitionHistory;
-import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.contract.header.HeaderName;
-import io.tailrace.contract.header.Headers;
-import io.tailrace.contract.name.Topics;
-import io.tailrace.contract.record.Bytes;
-import io.tailrace.contract.record.Place;
-import io.tailrace.contract.record.RecordKind;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;

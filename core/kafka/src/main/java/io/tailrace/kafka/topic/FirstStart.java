@@ -1,9 +1,9 @@
 package io.tailrace.kafka.topic;
 
-import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.kafka.client.AdminCalls;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;

@@ -1,7 +1,5 @@
 package io.tailrace.kafka.topic;
 
-import io.tailrace.kafka.client.Shared;
-import io.tailrace.kafka.client.SharedKafka;
 import io.tailrace.contract.BackgroundLoop;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.Health.State;
@@ -11,6 +9,8 @@ import io.tailrace.contract.config.RouterConfig;
 import io.tailrace.contract.config.Settings;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.config.TopicsConfig;
+import io.tailrace.kafka.client.Shared;
+import io.tailrace.kafka.client.SharedKafka;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;

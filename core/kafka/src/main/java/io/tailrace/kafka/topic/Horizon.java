@@ -1,9 +1,9 @@
 package io.tailrace.kafka.topic;
 
-import io.tailrace.kafka.client.AdminCalls;
-import io.tailrace.kafka.client.KafkaClients;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.OperationsKey;
+import io.tailrace.kafka.client.AdminCalls;
+import io.tailrace.kafka.client.KafkaClients;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;

@@ -1,9 +1,9 @@
 package io.tailrace.kafka.topic;
 
-import io.tailrace.kafka.client.ClientSettings;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Bytes;
+import io.tailrace.kafka.client.ClientSettings;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;

@@ -1,8 +1,8 @@
 package io.tailrace.kafka.topic;
 
-import io.tailrace.kafka.read.TopicScanner;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.kafka.read.TopicScanner;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;

@@ -1,13 +1,13 @@
 package io.tailrace.kafka.topic;
 
+import io.tailrace.contract.Deadline;
+import io.tailrace.contract.config.KafkaConfig;
+import io.tailrace.contract.name.OperationsKey;
 import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.kafka.client.ClientOnDemand;
 import io.tailrace.kafka.client.KafkaClients;
 import io.tailrace.kafka.client.SharedKafka;
 import io.tailrace.kafka.read.TopicScanner;
-import io.tailrace.contract.Deadline;
-import io.tailrace.contract.config.KafkaConfig;
-import io.tailrace.contract.name.OperationsKey;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.HashMap;

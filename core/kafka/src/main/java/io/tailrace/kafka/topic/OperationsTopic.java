@@ -1,15 +1,15 @@
 package io.tailrace.kafka.topic;
 
+import io.tailrace.contract.config.KafkaConfig;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.name.OperationsKey;
+import io.tailrace.contract.record.Bytes;
 import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.kafka.client.ClientSettings;
 import io.tailrace.kafka.client.KafkaClients;
 import io.tailrace.kafka.client.Shared;
 import io.tailrace.kafka.client.SharedKafka;
 import io.tailrace.kafka.read.TopicScanner;
-import io.tailrace.contract.config.KafkaConfig;
-import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.contract.name.OperationsKey;
-import io.tailrace.contract.record.Bytes;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;

@@ -1,9 +1,9 @@
 package io.tailrace.kafka.topic;
 
-import io.tailrace.kafka.client.AdminCalls;
-import io.tailrace.kafka.topic.PartitionHistory.StoredCount;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.kafka.client.AdminCalls;
+import io.tailrace.kafka.topic.PartitionHistory.StoredCount;
 import java.util.Collection;
 import java.util.IntSummaryStatistics;
 import java.util.List;

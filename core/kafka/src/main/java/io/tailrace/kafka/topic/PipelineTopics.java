@@ -1,11 +1,11 @@
 package io.tailrace.kafka.topic;
 
+import io.tailrace.contract.StartRefused;
+import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.kafka.client.ClientSettings;
 import io.tailrace.kafka.client.KafkaClients;
 import io.tailrace.kafka.client.KafkaPropertiesValidator;
-import io.tailrace.contract.StartRefused;
-import io.tailrace.contract.config.TailraceConfig;
 import java.time.Duration;
 import java.util.List;
 import org.apache.kafka.clients.admin.Admin;

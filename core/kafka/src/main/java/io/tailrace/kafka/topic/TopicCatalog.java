@@ -1,9 +1,9 @@
 package io.tailrace.kafka.topic;
 
-import io.tailrace.kafka.topic.TopicSpec.Cleanup;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.config.TopicsConfig;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.kafka.topic.TopicSpec.Cleanup;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;

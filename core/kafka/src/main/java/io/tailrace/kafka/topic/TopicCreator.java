@@ -1,9 +1,9 @@
 package io.tailrace.kafka.topic;
 
+import io.tailrace.contract.Daemons;
 import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.kafka.client.FailureKinds;
 import io.tailrace.kafka.client.KafkaErrors;
-import io.tailrace.contract.Daemons;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;

@@ -1,12 +1,12 @@
 package io.tailrace.kafka.topic;
 
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.config.TopicsConfig;
+import io.tailrace.contract.name.Topics;
 import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.kafka.client.ClientSettings;
 import io.tailrace.kafka.client.KafkaClients;
 import io.tailrace.kafka.topic.PartitionHistory.StoredCount;
-import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.contract.config.TopicsConfig;
-import io.tailrace.contract.name.Topics;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

@@ -1,8 +1,8 @@
 package io.tailrace.kafka.topic;
 
-import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.name.OperationsKey;
+import io.tailrace.kafka.client.AdminCalls;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;

@@ -1,10 +1,10 @@
 package io.tailrace.kafka.topic;
 
+import io.tailrace.contract.Deadline;
+import io.tailrace.contract.StartRefused;
 import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.kafka.client.FailureKinds;
 import io.tailrace.kafka.client.KafkaErrors;
-import io.tailrace.contract.Deadline;
-import io.tailrace.contract.StartRefused;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;

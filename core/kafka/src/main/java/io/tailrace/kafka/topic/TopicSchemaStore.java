@@ -1,10 +1,10 @@
 package io.tailrace.kafka.topic;
 
-import io.tailrace.kafka.client.KafkaErrors;
 import io.tailrace.contract.Deadline;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.format.SchemaStore;
 import io.tailrace.contract.name.OperationsKey;
+import io.tailrace.kafka.client.KafkaErrors;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;

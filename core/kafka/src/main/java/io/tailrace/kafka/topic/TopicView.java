@@ -1,11 +1,11 @@
 package io.tailrace.kafka.topic;
 
+import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.kafka.client.ClientSettings;
 import io.tailrace.kafka.client.KafkaClients;
 import io.tailrace.kafka.client.Shared;
 import io.tailrace.kafka.client.SharedKafka;
-import io.tailrace.contract.config.KafkaConfig;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.HashSet;

@@ -3,8 +3,8 @@ package io.tailrace.kafka.client;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.tailrace.kafka.client.Throttling.Traffic;
 import io.tailrace.contract.config.KafkaConfig;
+import io.tailrace.kafka.client.Throttling.Traffic;
 import io.tailrace.localservers.EmbeddedBroker;
 import io.tailrace.testkit.Quota;
 import io.tailrace.testkit.RealParts;

@@ -4,13 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.tailrace.contract.config.KafkaConfig;
+import io.tailrace.contract.config.Secret;
+import io.tailrace.contract.record.Bytes;
 import io.tailrace.kafka.topic.OperationsTopic;
 import io.tailrace.kafka.topic.TopicProvisioner;
 import io.tailrace.kafka.topic.TopicSpec;
 import io.tailrace.kafka.topic.TopicView;
-import io.tailrace.contract.config.KafkaConfig;
-import io.tailrace.contract.config.Secret;
-import io.tailrace.contract.record.Bytes;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import java.net.InetAddress;

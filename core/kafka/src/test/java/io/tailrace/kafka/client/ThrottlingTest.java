@@ -2,8 +2,8 @@ package io.tailrace.kafka.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.kafka.client.Throttling.Traffic;
 import io.tailrace.contract.Health;
+import io.tailrace.kafka.client.Throttling.Traffic;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 

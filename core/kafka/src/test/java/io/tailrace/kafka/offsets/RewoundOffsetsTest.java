@@ -3,13 +3,13 @@ package io.tailrace.kafka.offsets;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.tailrace.contract.config.KafkaConfig;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.record.Bytes;
 import io.tailrace.kafka.BrokerTestConfigs;
 import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.kafka.client.ClientSettings;
 import io.tailrace.kafka.client.KafkaClients;
-import io.tailrace.contract.config.KafkaConfig;
-import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.contract.record.Bytes;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import java.time.Duration;

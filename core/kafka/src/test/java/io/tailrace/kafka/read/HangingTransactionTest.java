@@ -2,10 +2,10 @@ package io.tailrace.kafka.read;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.kafka.client.ClientSettings;
 import io.tailrace.kafka.client.KafkaClients;
-import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import java.util.List;

@@ -3,11 +3,11 @@ package io.tailrace.kafka.read;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.tailrace.contract.config.KafkaConfig;
+import io.tailrace.contract.record.Bytes;
 import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.kafka.client.ClientSettings;
 import io.tailrace.kafka.client.KafkaClients;
-import io.tailrace.contract.config.KafkaConfig;
-import io.tailrace.contract.record.Bytes;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import java.time.Duration;

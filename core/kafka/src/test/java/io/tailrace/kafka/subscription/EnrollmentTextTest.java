@@ -2,8 +2,8 @@ package io.tailrace.kafka.subscription;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.kafka.subscription.Enrollment.Span;
 import io.tailrace.contract.route.OnDeadLetter;
+import io.tailrace.kafka.subscription.Enrollment.Span;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;

@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.tailrace.kafka.client.AdminCalls;
-import io.tailrace.kafka.client.ClientSettings;
-import io.tailrace.kafka.client.KafkaClients;
 import io.tailrace.contract.config.ConfigReader;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.config.TopicsConfig;
+import io.tailrace.kafka.client.AdminCalls;
+import io.tailrace.kafka.client.ClientSettings;
+import io.tailrace.kafka.client.KafkaClients;
 import io.tailrace.localservers.EmbeddedBroker;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;

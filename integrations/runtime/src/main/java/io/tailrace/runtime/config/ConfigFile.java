@@ -1,10 +1,10 @@
 package io.tailrace.runtime.config;
 
-import io.tailrace.kafka.client.ReloadingCredentials;
 import io.tailrace.contract.config.ConfigReader;
 import io.tailrace.contract.config.Origin;
 import io.tailrace.contract.config.Surroundings;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.kafka.client.ReloadingCredentials;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;

@@ -1,14 +1,14 @@
 package io.tailrace.runtime.parts;
 
-import io.tailrace.kafka.client.Shared;
-import io.tailrace.kafka.client.SharedKafka;
-import io.tailrace.kafka.topic.PipelineTopics;
 import io.tailrace.contract.Daemons;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.Part;
 import io.tailrace.contract.config.RouterConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.engine.EngineOperations;
+import io.tailrace.kafka.client.Shared;
+import io.tailrace.kafka.client.SharedKafka;
+import io.tailrace.kafka.topic.PipelineTopics;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;

@@ -1,8 +1,8 @@
 package io.tailrace.operations.replay.job;
 
+import io.tailrace.contract.record.Bytes;
 import io.tailrace.kafka.store.ByteReader;
 import io.tailrace.kafka.store.ByteWriter;
-import io.tailrace.contract.record.Bytes;
 import io.tailrace.operations.TimeWindow;
 import io.tailrace.operations.deadletter.DeadLetterFilter;
 import io.tailrace.operations.replay.DeadLetterRows;

@@ -1,5 +1,11 @@
 package io.tailrace.operations.replay.job;
 
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.header.HeaderName;
+import io.tailrace.contract.header.Headers;
+import io.tailrace.contract.name.Topics;
+import io.tailrace.contract.record.Place;
+import io.tailrace.contract.record.RecordKind;
 import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.kafka.client.KafkaClients;
 import io.tailrace.kafka.client.KafkaHeaders;
@@ -9,12 +15,6 @@ import io.tailrace.kafka.read.TopicFollower;
 import io.tailrace.kafka.read.TopicScanner;
 import io.tailrace.kafka.store.LaneKey;
 import io.tailrace.kafka.store.StoredRowPrefix;
-import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.contract.header.HeaderName;
-import io.tailrace.contract.header.Headers;
-import io.tailrace.contract.name.Topics;
-import io.tailrace.contract.record.Place;
-import io.tailrace.contract.record.RecordKind;
 import io.tailrace.operations.deadletter.DeadLetter;
 import io.tailrace.operations.deadletter.DeadLetterFilter;
 import io.tailrace.operations.lanes.LaneView;

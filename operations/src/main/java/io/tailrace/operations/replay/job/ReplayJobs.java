@@ -1,11 +1,11 @@
 package io.tailrace.operations.replay.job;
 
-import io.tailrace.kafka.client.BackgroundTasks;
 import io.tailrace.contract.BackgroundLoop;
 import io.tailrace.contract.Daemons;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.kafka.client.BackgroundTasks;
 import io.tailrace.operations.Discovery;
 import io.tailrace.operations.OperationFailedException;
 import io.tailrace.operations.OperatorLog;

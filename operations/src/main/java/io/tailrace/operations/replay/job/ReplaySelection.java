@@ -1,9 +1,9 @@
 package io.tailrace.operations.replay.job;
 
+import io.tailrace.contract.record.Bytes;
 import io.tailrace.kafka.deadletter.DeadLetterIds;
 import io.tailrace.kafka.store.ByteReader;
 import io.tailrace.kafka.store.ByteWriter;
-import io.tailrace.contract.record.Bytes;
 import io.tailrace.operations.TimeText;
 import io.tailrace.operations.TimeWindow;
 import io.tailrace.operations.deadletter.DeadLetter;

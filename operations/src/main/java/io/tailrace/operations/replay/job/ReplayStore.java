@@ -1,13 +1,13 @@
 package io.tailrace.operations.replay.job;
 
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.name.OperationsKey;
+import io.tailrace.contract.record.Bytes;
 import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.kafka.client.ClientSettings;
 import io.tailrace.kafka.client.KafkaClients;
 import io.tailrace.kafka.read.TopicFollower;
 import io.tailrace.kafka.store.ByteReader;
-import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.contract.name.OperationsKey;
-import io.tailrace.contract.record.Bytes;
 import io.tailrace.operations.StoredValues;
 import java.time.Clock;
 import java.time.Duration;

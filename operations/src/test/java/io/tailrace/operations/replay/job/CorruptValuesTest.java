@@ -3,11 +3,11 @@ package io.tailrace.operations.replay.job;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.tailrace.kafka.store.ByteWriter;
-import io.tailrace.kafka.store.StoredRowPrefix;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Bytes;
+import io.tailrace.kafka.store.ByteWriter;
+import io.tailrace.kafka.store.StoredRowPrefix;
 import io.tailrace.operations.DeadLetterFixture;
 import io.tailrace.operations.OperationFailedException;
 import io.tailrace.operations.deadletter.DeadLetter;

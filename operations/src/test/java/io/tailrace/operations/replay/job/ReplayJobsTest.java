@@ -7,8 +7,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.contract.config.KafkaConfig;
+import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.operations.DeadLetterFixture;
 import io.tailrace.operations.SyncProducer;
 import io.tailrace.operations.TableFixture;

@@ -1,9 +1,9 @@
 package io.tailrace.proof.capture;
 
-import io.tailrace.kafka.client.KafkaHeaders;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Mark;
 import io.tailrace.contract.record.RecordKind;
+import io.tailrace.kafka.client.KafkaHeaders;
 import io.tailrace.localservers.harness.SqlRunner;
 import io.tailrace.localservers.harness.TopicScan;
 import io.tailrace.proof.capture.CaptureChecker.RecordType;

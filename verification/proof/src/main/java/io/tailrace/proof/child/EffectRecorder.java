@@ -1,12 +1,12 @@
 package io.tailrace.proof.child;
 
-import io.tailrace.localservers.harness.SqlRunner;
 import io.tailrace.executor.handler.CommandContext;
 import io.tailrace.executor.handler.CommandHandler;
 import io.tailrace.executor.handler.EventContext;
 import io.tailrace.executor.handler.EventHandler;
 import io.tailrace.executor.handler.Result;
 import io.tailrace.executor.handler.TransactionContext;
+import io.tailrace.localservers.harness.SqlRunner;
 import java.sql.SQLException;
 import java.util.Set;
 

@@ -1,8 +1,8 @@
 package io.tailrace.proof.child;
 
-import io.tailrace.kafka.client.KafkaHeaders;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.record.RecordKind;
+import io.tailrace.kafka.client.KafkaHeaders;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;

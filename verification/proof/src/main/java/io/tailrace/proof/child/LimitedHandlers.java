@@ -1,13 +1,13 @@
 package io.tailrace.proof.child;
 
-import io.tailrace.localservers.harness.SqlRunner;
-import io.tailrace.localservers.harness.Wait;
 import io.tailrace.executor.handler.CommandContext;
 import io.tailrace.executor.handler.CommandHandler;
 import io.tailrace.executor.handler.ExternalHandler;
 import io.tailrace.executor.handler.PayloadHandler;
 import io.tailrace.executor.handler.Result;
 import io.tailrace.executor.handler.RowContext;
+import io.tailrace.localservers.harness.SqlRunner;
+import io.tailrace.localservers.harness.Wait;
 import java.sql.SQLException;
 import java.time.Clock;
 import java.time.Duration;

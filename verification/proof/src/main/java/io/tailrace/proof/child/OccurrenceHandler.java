@@ -1,11 +1,11 @@
 package io.tailrace.proof.child;
 
 import io.tailrace.contract.schedule.Occurrence;
-import io.tailrace.localservers.harness.SqlRunner;
 import io.tailrace.executor.handler.CommandContext;
 import io.tailrace.executor.handler.CommandHandler;
 import io.tailrace.executor.handler.PayloadUnreadable;
 import io.tailrace.executor.handler.Result;
+import io.tailrace.localservers.harness.SqlRunner;
 import java.sql.SQLException;
 import java.time.Clock;
 import java.time.Instant;

@@ -1,10 +1,10 @@
 package io.tailrace.proof.child;
 
-import io.tailrace.localservers.harness.SqlRunner;
 import io.tailrace.executor.handler.EventContext;
 import io.tailrace.executor.handler.EventHandler;
 import io.tailrace.executor.handler.PayloadUnreadable;
 import io.tailrace.executor.handler.Result;
+import io.tailrace.localservers.harness.SqlRunner;
 import io.tailrace.proof.child.KillPointInterceptor.ExecutorStep;
 import java.sql.SQLException;
 import java.util.List;

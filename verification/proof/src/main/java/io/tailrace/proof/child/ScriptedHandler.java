@@ -1,11 +1,11 @@
 package io.tailrace.proof.child;
 
-import io.tailrace.localservers.harness.SqlRunner;
-import io.tailrace.localservers.harness.Wait;
 import io.tailrace.executor.handler.CommandContext;
 import io.tailrace.executor.handler.CommandHandler;
 import io.tailrace.executor.handler.PayloadUnreadable;
 import io.tailrace.executor.handler.Result;
+import io.tailrace.localservers.harness.SqlRunner;
+import io.tailrace.localservers.harness.Wait;
 import io.tailrace.proof.child.HandlerScript.FinalOutcome;
 import java.sql.Connection;
 import java.sql.DriverManager;

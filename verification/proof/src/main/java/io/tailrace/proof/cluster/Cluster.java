@@ -2,13 +2,13 @@ package io.tailrace.proof.cluster;
 
 import io.tailrace.contract.name.Namespace;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.executor.handler.CommandHandler;
+import io.tailrace.executor.handler.EventHandler;
 import io.tailrace.localservers.EmbeddedPostgres;
 import io.tailrace.localservers.harness.BrokerCluster;
 import io.tailrace.localservers.harness.JavaProcess;
 import io.tailrace.localservers.harness.SqlRunner;
 import io.tailrace.localservers.harness.Wait;
-import io.tailrace.executor.handler.CommandHandler;
-import io.tailrace.executor.handler.EventHandler;
 import io.tailrace.proof.JarClassPath;
 import io.tailrace.proof.ProofAbortedException;
 import io.tailrace.proof.child.EffectRecorder;

@@ -1,9 +1,9 @@
 package io.tailrace.proof.cluster;
 
-import io.tailrace.kafka.client.KafkaHeaders;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Place;
+import io.tailrace.kafka.client.KafkaHeaders;
 import io.tailrace.localservers.harness.TopicScan;
 import io.tailrace.proof.ProofResult;
 import io.tailrace.proof.child.EffectRecorder;

@@ -1,7 +1,7 @@
 package io.tailrace.proof.cluster;
 
-import io.tailrace.kafka.client.KafkaHeaders;
 import io.tailrace.contract.header.HeaderName;
+import io.tailrace.kafka.client.KafkaHeaders;
 import io.tailrace.localservers.harness.BackgroundThreads;
 import io.tailrace.localservers.harness.SqlRunner;
 import io.tailrace.localservers.harness.TopicScan;

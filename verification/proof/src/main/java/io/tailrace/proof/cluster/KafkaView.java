@@ -1,9 +1,9 @@
 package io.tailrace.proof.cluster;
 
-import io.tailrace.kafka.client.AdminCalls;
-import io.tailrace.kafka.client.KafkaClients;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.kafka.client.AdminCalls;
+import io.tailrace.kafka.client.KafkaClients;
 import io.tailrace.localservers.harness.BrokerCluster;
 import io.tailrace.proof.child.EffectRecorder;
 import java.time.Duration;

@@ -1,11 +1,11 @@
 package io.tailrace.proof.commands;
 
-import io.tailrace.kafka.client.KafkaHeaders;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Place;
+import io.tailrace.kafka.client.KafkaHeaders;
 import io.tailrace.localservers.harness.TopicScan;
 import io.tailrace.proof.Testbed;
 import java.util.HashMap;

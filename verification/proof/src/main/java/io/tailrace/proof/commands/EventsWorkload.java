@@ -1,7 +1,7 @@
 package io.tailrace.proof.commands;
 
-import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.contract.config.RoutesConfig;
+import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.localservers.harness.SqlRunner;
 import io.tailrace.localservers.harness.TopicScan;
 import io.tailrace.localservers.harness.Wait;

@@ -2,10 +2,10 @@ package io.tailrace.proof.router;
 
 import static io.tailrace.kafka.client.AdminCalls.await;
 
+import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.kafka.offsets.RouterGroup;
 import io.tailrace.kafka.topic.TopicCatalog;
 import io.tailrace.kafka.topic.TopicSpec;
-import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.localservers.harness.Wait;
 import io.tailrace.proof.Testbed;
 import io.tailrace.proof.child.RouterChildSettings;

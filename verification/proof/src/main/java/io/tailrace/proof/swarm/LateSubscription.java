@@ -1,12 +1,12 @@
 package io.tailrace.proof.swarm;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import io.tailrace.localservers.harness.SqlRunner;
 import io.tailrace.executor.CommandExecutor;
 import io.tailrace.executor.handler.EventContext;
 import io.tailrace.executor.handler.EventHandler;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.handler.Result;
+import io.tailrace.localservers.harness.SqlRunner;
 import io.tailrace.proof.ProofResult;
 import io.tailrace.proof.Testbed;
 import io.tailrace.proof.child.SwarmMain;

@@ -1,8 +1,8 @@
 package io.tailrace.proof.swarm;
 
-import io.tailrace.kafka.client.KafkaHeaders;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
+import io.tailrace.kafka.client.KafkaHeaders;
 import io.tailrace.localservers.harness.TopicScan;
 import io.tailrace.localservers.harness.Wait;
 import io.tailrace.proof.ProofAbortedException;

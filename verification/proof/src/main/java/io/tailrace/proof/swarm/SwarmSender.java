@@ -1,10 +1,10 @@
 package io.tailrace.proof.swarm;
 
+import io.tailrace.contract.header.HeaderName;
 import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.kafka.client.ClientSettings;
 import io.tailrace.kafka.client.KafkaClients;
 import io.tailrace.kafka.topic.TopicCatalog;
-import io.tailrace.contract.header.HeaderName;
 import io.tailrace.localservers.harness.SqlRunner;
 import io.tailrace.proof.Testbed;
 import io.tailrace.proof.child.SwarmMain;

@@ -1,7 +1,7 @@
 package io.tailrace.router.topology;
 
-import io.tailrace.kafka.client.KafkaHeaders;
 import io.tailrace.contract.header.HeaderName;
+import io.tailrace.kafka.client.KafkaHeaders;
 import io.tailrace.router.destination.RejectionTracker;
 import io.tailrace.router.output.OutgoingRecord;
 import io.tailrace.router.routing.BrokerRejection;

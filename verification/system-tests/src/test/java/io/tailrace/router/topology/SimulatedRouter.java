@@ -1,9 +1,6 @@
 package io.tailrace.router.topology;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import io.tailrace.kafka.client.KafkaHeaders;
-import io.tailrace.kafka.subscription.Enrollment;
-import io.tailrace.kafka.subscription.Enrollments;
 import io.tailrace.contract.config.EngineConfig;
 import io.tailrace.contract.config.ExecutorConfig;
 import io.tailrace.contract.config.HttpConfig;
@@ -25,6 +22,9 @@ import io.tailrace.contract.record.ControlAction;
 import io.tailrace.contract.record.RecordKind;
 import io.tailrace.contract.retry.RetryPolicy;
 import io.tailrace.contract.route.OnDeadLetter;
+import io.tailrace.kafka.client.KafkaHeaders;
+import io.tailrace.kafka.subscription.Enrollment;
+import io.tailrace.kafka.subscription.Enrollments;
 import io.tailrace.router.decode.InputLimits;
 import io.tailrace.router.flow.RouterContext;
 import io.tailrace.router.flow.RowPolicies;

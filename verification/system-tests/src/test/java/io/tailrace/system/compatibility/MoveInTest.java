@@ -6,12 +6,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.cli.movein.ChangeOver;
 import io.tailrace.cli.movein.ConnectorConfig;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.engine.source.MovedTables;
+import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.postgres.Sql;
 import io.tailrace.system.fixture.PipelineStage;
 import io.tailrace.system.fixture.TestPipeline;

@@ -3,11 +3,11 @@ package io.tailrace.system.compatibility;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.tailrace.executor.handler.EventHandler;
+import io.tailrace.executor.handler.Result;
 import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.kafka.client.KafkaClients;
 import io.tailrace.localservers.harness.SqlRunner;
-import io.tailrace.executor.handler.EventHandler;
-import io.tailrace.executor.handler.Result;
 import io.tailrace.operations.deadletter.DeadLetterFilter;
 import io.tailrace.system.fixture.PipelineSettings;
 import io.tailrace.system.fixture.PipelineStage;

@@ -3,11 +3,11 @@ package io.tailrace.system.deployment;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.tailrace.contract.record.Bytes;
 import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.kafka.client.ClientSettings;
 import io.tailrace.kafka.client.KafkaClients;
 import io.tailrace.kafka.topic.TopicSpec;
-import io.tailrace.contract.record.Bytes;
 import io.tailrace.router.topology.RouterTopology;
 import io.tailrace.system.fixture.ChildPart;
 import io.tailrace.system.fixture.PipelineSettings;

@@ -2,13 +2,13 @@ package io.tailrace.system.deployment;
 
 import static org.awaitility.Awaitility.await;
 
-import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.localservers.harness.SqlRunner;
 import io.tailrace.executor.handler.EventHandler;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.handler.Result;
+import io.tailrace.kafka.client.AdminCalls;
+import io.tailrace.localservers.harness.SqlRunner;
 import io.tailrace.runtime.Tailrace;
 import io.tailrace.runtime.parts.PartType;
 import io.tailrace.system.fixture.EffectHandler;

@@ -2,11 +2,11 @@ package io.tailrace.system.disaster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.kafka.topic.PartitionHistory;
 import io.tailrace.kafka.topic.PartitionHistory.State;
 import io.tailrace.kafka.topic.PartitionHistory.StoredCount;
-import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.localservers.EmbeddedBroker;
 import io.tailrace.system.fixture.BillingHandler;
 import io.tailrace.system.fixture.ChildPart;

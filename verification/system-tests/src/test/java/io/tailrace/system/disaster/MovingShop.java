@@ -4,8 +4,8 @@ import static io.tailrace.system.disaster.DisasterInstallation.awaitUntil;
 import static io.tailrace.system.fixture.BillingHandler.BILLING;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.kafka.client.KafkaClients;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.kafka.client.KafkaClients;
 import io.tailrace.localservers.harness.SqlRunner;
 import io.tailrace.operations.deadletter.DeadLetterFilter;
 import io.tailrace.system.fixture.PipelineSettings;

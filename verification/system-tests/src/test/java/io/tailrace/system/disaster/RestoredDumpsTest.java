@@ -8,12 +8,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.tailrace.localservers.EmbeddedPostgres;
-import io.tailrace.localservers.harness.JavaProcess;
-import io.tailrace.localservers.harness.SqlRunner;
 import io.tailrace.executor.handler.CommandHandler;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.handler.Result;
+import io.tailrace.localservers.EmbeddedPostgres;
+import io.tailrace.localservers.harness.JavaProcess;
+import io.tailrace.localservers.harness.SqlRunner;
 import io.tailrace.system.fixture.PipelineSettings;
 import io.tailrace.system.fixture.TestPipeline;
 import io.tailrace.system.setups.PostgresVersions;

@@ -5,13 +5,13 @@ import static org.awaitility.Awaitility.await;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import io.tailrace.localservers.harness.SqlRunner;
 import io.tailrace.executor.CommandExecutor;
 import io.tailrace.executor.handler.EventContext;
 import io.tailrace.executor.handler.EventHandler;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.handler.Result;
 import io.tailrace.executor.handler.Versions;
+import io.tailrace.localservers.harness.SqlRunner;
 import io.tailrace.system.fixture.AliasHandler;
 import io.tailrace.system.fixture.BillingHandler;
 import io.tailrace.system.fixture.EffectHandler;

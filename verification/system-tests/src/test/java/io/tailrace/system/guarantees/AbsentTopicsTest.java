@@ -3,11 +3,11 @@ package io.tailrace.system.guarantees;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.tailrace.kafka.client.AdminCalls;
-import io.tailrace.kafka.offsets.TopicLosses;
 import io.tailrace.contract.Health;
 import io.tailrace.executor.CommandExecutor;
 import io.tailrace.executor.handler.Handlers;
+import io.tailrace.kafka.client.AdminCalls;
+import io.tailrace.kafka.offsets.TopicLosses;
 import io.tailrace.system.fixture.BillingHandler;
 import io.tailrace.system.fixture.EffectHandler;
 import io.tailrace.system.fixture.PipelineStage;

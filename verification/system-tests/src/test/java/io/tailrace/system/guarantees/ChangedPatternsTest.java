@@ -5,8 +5,8 @@ import static io.tailrace.system.guarantees.SubscribedShop.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.tailrace.kafka.subscription.Enrollments;
 import io.tailrace.executor.CommandExecutor;
+import io.tailrace.kafka.subscription.Enrollments;
 import io.tailrace.system.fixture.PipelineStage;
 import io.tailrace.testkit.MutableClock;
 import io.tailrace.testkit.RealParts;

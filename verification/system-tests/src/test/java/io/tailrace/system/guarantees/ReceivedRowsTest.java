@@ -4,8 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import io.tailrace.kafka.client.AdminCalls;
-import io.tailrace.kafka.offsets.RouterGroup;
 import io.tailrace.contract.Part;
 import io.tailrace.contract.header.Received;
 import io.tailrace.contract.record.Origin;
@@ -14,6 +12,8 @@ import io.tailrace.executor.handler.EventContext;
 import io.tailrace.executor.handler.EventHandler;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.handler.Result;
+import io.tailrace.kafka.client.AdminCalls;
+import io.tailrace.kafka.offsets.RouterGroup;
 import io.tailrace.system.fixture.PipelineStage;
 import io.tailrace.system.fixture.TestPipeline;
 import io.tailrace.testkit.RealParts;

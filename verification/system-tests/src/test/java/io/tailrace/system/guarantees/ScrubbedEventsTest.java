@@ -3,11 +3,11 @@ package io.tailrace.system.guarantees;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.tailrace.kafka.topic.OperationsTopic;
 import io.tailrace.contract.name.OperationsKey;
 import io.tailrace.executor.handler.EventHandler;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.handler.Result;
+import io.tailrace.kafka.topic.OperationsTopic;
 import io.tailrace.operations.TimeWindow;
 import io.tailrace.operations.subscription.SubscriptionRerun;
 import io.tailrace.system.fixture.PipelineStage;

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.tailrace.contract.record.PauseKind;
-import io.tailrace.localservers.harness.SqlRunner;
 import io.tailrace.executor.CommandExecutor;
 import io.tailrace.executor.handler.Handlers;
+import io.tailrace.localservers.harness.SqlRunner;
 import io.tailrace.operations.TimeWindow;
 import io.tailrace.operations.deadletter.DeadLetter;
 import io.tailrace.operations.deadletter.DeadLetterFilter;

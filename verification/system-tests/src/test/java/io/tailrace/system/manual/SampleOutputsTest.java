@@ -2,9 +2,9 @@ package io.tailrace.system.manual;
 
 import static org.awaitility.Awaitility.await;
 
-import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.executor.CommandExecutor;
 import io.tailrace.executor.handler.Handlers;
+import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.postgres.Sql;
 import io.tailrace.system.fixture.PipelineSettings;
 import io.tailrace.system.fixture.PipelineStage;

@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import io.tailrace.kafka.topic.RecordedRules;
-import io.tailrace.kafka.topic.RouterRules;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.kafka.topic.RecordedRules;
+import io.tailrace.kafka.topic.RouterRules;
 import io.tailrace.router.OutboxRouter;
 import io.tailrace.router.streams.RouterGroupMembership;
 import io.tailrace.system.fixture.PipelineStage;

@@ -7,8 +7,8 @@ import static io.tailrace.system.operations.Polling.awaitCostly;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.localservers.harness.SqlRunner;
 import io.tailrace.system.fixture.PipelineStage;
 import io.tailrace.system.fixture.Samples;

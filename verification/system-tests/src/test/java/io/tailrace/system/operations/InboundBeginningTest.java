@@ -6,13 +6,13 @@ import static io.tailrace.system.operations.VerifiedPipeline.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.tailrace.kafka.client.AdminCalls;
-import io.tailrace.kafka.client.ClientSettings;
-import io.tailrace.kafka.client.KafkaClients;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.executor.handler.EventHandler;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.handler.Result;
+import io.tailrace.kafka.client.AdminCalls;
+import io.tailrace.kafka.client.ClientSettings;
+import io.tailrace.kafka.client.KafkaClients;
 import io.tailrace.system.fixture.BillingHandler;
 import io.tailrace.system.fixture.KafkaTools;
 import io.tailrace.system.fixture.PipelineSettings;

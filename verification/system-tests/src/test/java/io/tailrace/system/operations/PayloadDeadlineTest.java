@@ -5,8 +5,8 @@ import static io.tailrace.system.operations.ErasedShop.RETRIES;
 import static io.tailrace.system.operations.Polling.awaitCostly;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.system.fixture.PipelineStage;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;

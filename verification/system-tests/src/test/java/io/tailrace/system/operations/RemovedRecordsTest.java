@@ -9,9 +9,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 
+import io.tailrace.contract.name.Topics;
 import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.kafka.offsets.GroupOffsetInitializer;
-import io.tailrace.contract.name.Topics;
 import io.tailrace.operations.verify.VerifyRecords;
 import io.tailrace.system.fixture.KafkaTools;
 import io.tailrace.system.fixture.PipelineStage;

@@ -4,12 +4,12 @@ import static io.tailrace.system.operations.Polling.awaitCostly;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.tailrace.contract.Part;
+import io.tailrace.executor.handler.Handlers;
 import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.kafka.client.ClientSettings;
 import io.tailrace.kafka.client.KafkaClients;
 import io.tailrace.kafka.subscription.Enrollments;
-import io.tailrace.contract.Part;
-import io.tailrace.executor.handler.Handlers;
 import io.tailrace.operations.TimeWindow;
 import io.tailrace.operations.verify.Verdict;
 import io.tailrace.operations.verify.Verifier;

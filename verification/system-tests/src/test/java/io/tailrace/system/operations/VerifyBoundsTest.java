@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.contract.StopSignal;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.operations.TimeWindow;
 import io.tailrace.operations.WorkThrottle;
 import io.tailrace.operations.verify.Verdict;

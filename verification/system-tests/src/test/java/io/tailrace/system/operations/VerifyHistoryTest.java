@@ -11,11 +11,11 @@ import static io.tailrace.system.operations.VerifiedPipeline.counts;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.tailrace.contract.name.Topics;
 import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.kafka.client.ClientSettings;
 import io.tailrace.kafka.client.KafkaClients;
 import io.tailrace.kafka.topic.RecordedDestinations;
-import io.tailrace.contract.name.Topics;
 import io.tailrace.operations.verify.VerifyRecords;
 import io.tailrace.operations.verify.VerifyReport;
 import io.tailrace.system.fixture.PipelineStage;

@@ -86,7 +86,15 @@ class ArchitectureTest {
             Map.entry("testkit", Set.of("localservers")),
             Map.entry(
                     "proof",
-                    Set.of("contract", "schema", "kafka", "engine", "router", "executor", "operations", "localservers")),
+                    Set.of(
+                            "contract",
+                            "schema",
+                            "kafka",
+                            "engine",
+                            "router",
+                            "executor",
+                            "operations",
+                            "localservers")),
             Map.entry(
                     "cli",
                     Set.of(
@@ -337,7 +345,8 @@ class ArchitectureTest {
 
     /** Matches production code, excluding the embedded servers and test fixtures. */
     private static DescribedPredicate<JavaClass> inMainCode() {
-        return not(resideInAnyPackage(ROOT + "localservers..", ROOT + "testkit..")).as("main code");
+        return not(resideInAnyPackage(ROOT + "localservers..", ROOT + "testkit.."))
+                .as("main code");
     }
 
     /** Matches both calls and method references. */

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.contract.StartRefused;
+import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.localservers.EmbeddedBroker;
 import io.tailrace.system.fixture.BillingHandler;
 import io.tailrace.system.fixture.PipelineStage;

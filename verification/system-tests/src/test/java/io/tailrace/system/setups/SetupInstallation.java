@@ -5,12 +5,12 @@ import static io.tailrace.system.fixture.PipelineStage.EXECUTOR;
 import static io.tailrace.system.fixture.PipelineStage.ROUTER;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import io.tailrace.kafka.client.KafkaClients;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.Part;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.executor.CommandExecutor;
 import io.tailrace.executor.handler.Handlers;
+import io.tailrace.kafka.client.KafkaClients;
 import io.tailrace.operations.upkeep.Rhythm;
 import io.tailrace.operations.upkeep.Upkeep;
 import io.tailrace.router.background.TopicTrimmer;

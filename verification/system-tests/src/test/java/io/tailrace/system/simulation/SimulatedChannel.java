@@ -1,7 +1,5 @@
 package io.tailrace.system.simulation;
 
-import io.tailrace.kafka.client.KafkaHeaders;
-import io.tailrace.kafka.topic.PartitionHistory;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.header.Addresses;
 import io.tailrace.contract.header.HeaderName;
@@ -18,6 +16,8 @@ import io.tailrace.executor.claim.RowTable;
 import io.tailrace.executor.consumer.DueRecordDecoder.MalformedRecordException;
 import io.tailrace.executor.consumer.EventDecoder;
 import io.tailrace.executor.queue.DueRecord;
+import io.tailrace.kafka.client.KafkaHeaders;
+import io.tailrace.kafka.topic.PartitionHistory;
 import io.tailrace.router.topology.SimulatedRouter;
 import io.tailrace.router.topology.SimulatedRouter.TopicRecord;
 import java.time.Duration;

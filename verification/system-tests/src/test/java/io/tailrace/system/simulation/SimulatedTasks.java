@@ -1,7 +1,7 @@
 package io.tailrace.system.simulation;
 
-import io.tailrace.kafka.topic.KeyPartitions;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.kafka.topic.KeyPartitions;
 import io.tailrace.router.state.StateSplit;
 import io.tailrace.router.topology.SimulatedContracts;
 import io.tailrace.router.topology.SimulatedRouter;

@@ -2,15 +2,15 @@ package io.tailrace.system.surface;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.kafka.history.HistoryTopic;
-import io.tailrace.kafka.offsets.OffsetJournal;
-import io.tailrace.kafka.topic.TopicCatalog;
-import io.tailrace.kafka.topic.TopicSpec;
 import io.tailrace.contract.config.ConfigReader;
 import io.tailrace.contract.config.Surroundings;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Namespace;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.kafka.history.HistoryTopic;
+import io.tailrace.kafka.offsets.OffsetJournal;
+import io.tailrace.kafka.topic.TopicCatalog;
+import io.tailrace.kafka.topic.TopicSpec;
 import io.tailrace.operations.topics.DeadLetterMove;
 import io.tailrace.router.topology.RouterTopology;
 import io.tailrace.testkit.ReferencePage;
