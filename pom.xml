@@ -43,8 +43,8 @@
     <module>integrations/spring/starter-executor</module>
     <module>integrations/spring/starter-test</module>
     <module>verification/test-kit</module>
-    <module>verification/proof</module>
     <module>cli</module>
+    <module>verification/proof</module>
     <module>verification/system-tests</module>
     <module>verification/benchmarks</module>
   </modules>

@@ -68,10 +68,6 @@
     </dependency>
     <dependency>
       <groupId>io.tailrace</groupId>
-      <artifactId>proof</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.tailrace</groupId>
       <artifactId>tailrace-formats</artifactId>
       <scope>runtime</scope>
     </dependency>

@@ -58,6 +58,14 @@
       <groupId>io.tailrace</groupId>
       <artifactId>embedded</artifactId>
     </dependency>
+    <dependency>
+      <groupId>io.tailrace</groupId>
+      <artifactId>cli</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>info.picocli</groupId>
+      <artifactId>picocli</artifactId>
+    </dependency>
     <!-- For the contracts of the swarm's events. -->
     <dependency>
       <groupId>io.tailrace</groupId>
@@ -94,7 +102,7 @@
       <artifactId>logback-classic</artifactId>
       <scope>runtime</scope>
     </dependency>
-    <!-- For the swarm's transaction manager. Only tests have it, because the command line bundles this module. -->
+    <!-- For the swarm's transaction manager. Only tests have it, because ./tailrace adds only this module's jar to those of cli. -->
     <dependency>
       <groupId>io.tailrace</groupId>
       <artifactId>tailrace-spring-boot</artifactId>
@@ -120,4 +128,9 @@
       <scope>runtime</scope>
     </dependency>
   </dependencies>
+
+  <build>
+    <!-- ./tailrace names this jar. -->
+    <finalName>proof</finalName>
+  </build>
 </project>

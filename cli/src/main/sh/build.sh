@@ -73,7 +73,7 @@ build() {
     done
     find_build_tools
     log=$(mktemp "${TMPDIR:-/tmp}/tailrace-build.XXXXXX")
-    if [ -d "$lib" ] && [ $# -eq 0 ]; then
+    if [ -d "$lib" ] && ! is_built; then
         say "Building $module again with $maven and JDK ${found%% *}: the sources have changed."
     else
         say "Building $module with $maven and JDK ${found%% *}; the first build downloads libraries and takes a few minutes."

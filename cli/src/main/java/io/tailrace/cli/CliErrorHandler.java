@@ -12,7 +12,6 @@ import io.tailrace.kafka.client.KafkaErrors;
 import io.tailrace.localservers.EmbeddedStartException;
 import io.tailrace.operations.OperationFailedException;
 import io.tailrace.postgres.ConnectFailure;
-import io.tailrace.proof.ProofAbortedException;
 import io.tailrace.runtime.config.InvalidConfigException;
 import io.tailrace.runtime.config.TextFile;
 import java.io.IOException;
@@ -50,8 +49,7 @@ final class CliErrorHandler implements IExecutionExceptionHandler, IParameterExc
         if (error instanceof VerbFailedException
                 || error instanceof ConnectFailure
                 || error instanceof OperationFailedException
-                || error instanceof EmbeddedStartException
-                || error instanceof ProofAbortedException) {
+                || error instanceof EmbeddedStartException) {
             err.println(SafeText.multiLine(ProgramName.inMessage(error.getMessage() + KafkaErrors.advice(error))));
             return ExitCodes.FAILED;
         }
@@ -110,6 +108,9 @@ final class CliErrorHandler implements IExecutionExceptionHandler, IParameterExc
             String argument = unmatched.getUnmatched().get(0);
             if (unmatched.isUnknownOption()) {
                 return unknownArgumentMessage("option", argument, unmatched.getSuggestions());
+            }
+            if (commandLine.getParent() == null && argument.equals("prove")) {
+                return "The proofs are not installed. Run `./tailrace prove` in a checkout of Tailrace's sources.";
             }
             if (!commandLine.getSubcommands().isEmpty()) {
                 return unknownArgumentMessage("verb", argument, similarVerbs(commandLine, argument));

@@ -27,7 +27,6 @@ import io.tailrace.cli.verbs.inspect.LogVerb;
 import io.tailrace.cli.verbs.inspect.RowsVerb;
 import io.tailrace.cli.verbs.inspect.StatusVerb;
 import io.tailrace.cli.verbs.inspect.TraceVerb;
-import io.tailrace.cli.verbs.prove.ProveVerbs;
 import io.tailrace.cli.verbs.recover.EngineVerbs;
 import io.tailrace.cli.verbs.recover.ReconcileVerb;
 import io.tailrace.cli.verbs.recover.VerifyVerb;
@@ -44,9 +43,11 @@ import java.time.Duration;
 import java.time.ZoneId;
 import java.util.List;
 import java.util.Locale;
+import java.util.ServiceLoader;
 import java.util.Set;
 import java.util.TimeZone;
 import java.util.UUID;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -82,9 +83,13 @@ import picocli.CommandLine.ParseResult;
         })
 final class Tailrace extends Verb {
 
-    /** These verbs start servers of their own. */
-    private static final Task TRYING =
-            new Task("Try it on this machine", List.of(DemoVerb.class, DevVerb.class, ProveVerbs.class));
+    /** These verbs start servers of their own. In a checkout, the jar of the proofs adds {@code prove} as a service. */
+    private static final Task TRYING = new Task(
+            "Try it on this machine",
+            Stream.<Class<?>>concat(
+                            Stream.of(DemoVerb.class, DevVerb.class),
+                            ServiceLoader.load(Verb.class).stream().map(ServiceLoader.Provider::type))
+                    .toList());
 
     private static final List<Task> TASKS = List.of(
             new Task("Find trouble and mend it", List.of(StatusVerb.class, TraceVerb.class, DlqVerbs.class)),

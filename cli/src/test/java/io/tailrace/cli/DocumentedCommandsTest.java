@@ -169,6 +169,8 @@ class DocumentedCommandsTest {
             for (String command : Stream.of(LINE, SAMPLE, INLINE)
                     .flatMap(pattern -> pattern.matcher(text).results())
                     .map(match -> match.group(1))
+                    // The system tests have the proofs, and parse these in ProveVerbsTest.
+                    .filter(command -> !command.matches("prove\\b.*"))
                     .toList()) {
                 parseError(splitArguments(command))
                         .ifPresent(error -> problems.add(document + ": " + command + ": " + error));

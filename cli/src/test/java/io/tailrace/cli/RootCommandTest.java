@@ -46,7 +46,13 @@ class RootCommandTest {
 
     @Test
     void refusesConfigForVerbWithItsOwnServers() {
-        assertThat(tailrace("-c", "a.yml", "prove").err()).contains("takes no --config");
+        assertThat(tailrace("-c", "a.yml", "demo").err()).contains("takes no --config");
+    }
+
+    /** This module's class path lacks the proofs, as that of a package does. */
+    @Test
+    void saysWhereTheProofsAre() {
+        assertThat(tailrace("prove", "engine", "--kills", "5").err()).contains("`./tailrace prove` in a checkout");
     }
 
     @Test

@@ -73,18 +73,6 @@ class TailraceTest {
                 "commands show nothing",
                 "commands purge",
                 "commands purge --older-than 1s",
-                "prove",
-                "prove engine --kills 0",
-                "prove engine --fault everything",
-                "prove engine --resume stock --fault zombie",
-                "prove router --kills 0",
-                "prove router --guarantee sometimes",
-                "prove cluster --rounds 0",
-                "prove cluster --rate 0",
-                "prove cluster --fault everything",
-                "prove commands --kills 0",
-                "prove commands --outage 1s",
-                "prove commands --guarantee sometimes",
                 "dlq list -o xml"
             })
     void invalidCommandLineExitsWithUsageCode(String line) {
@@ -242,7 +230,6 @@ class TailraceTest {
     @CsvSource({
         "commands paused, commands held",
         "subscriptions paused, subscriptions held",
-        "prove setups, prove houses",
         "dlq list --channel events, dlq list --of events"
     })
     void acceptsOldNamesAsAliases(String current, String older) {

@@ -94,7 +94,8 @@ class ArchitectureTest {
                             "router",
                             "executor",
                             "operations",
-                            "localservers")),
+                            "localservers",
+                            "cli")),
             Map.entry(
                     "cli",
                     Set.of(
@@ -110,8 +111,7 @@ class ArchitectureTest {
                             "operations",
                             "console",
                             "opentelemetry",
-                            "localservers",
-                            "proof")));
+                            "localservers")));
 
     /** Packages without I/O, which can be tested in isolation. */
     private static final String[] PURE_PACKAGES = {

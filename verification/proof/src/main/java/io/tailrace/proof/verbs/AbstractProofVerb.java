@@ -1,12 +1,15 @@
-package io.tailrace.cli.verbs.prove;
+package io.tailrace.proof.verbs;
 
 import io.tailrace.cli.output.CliLogging;
 import io.tailrace.cli.output.ExitCodes;
 import io.tailrace.cli.output.ResultPrinter;
+import io.tailrace.cli.output.VerbFailedException;
 import io.tailrace.cli.runtime.GracefulShutdown;
 import io.tailrace.cli.verbs.Verb;
+import io.tailrace.kafka.client.KafkaErrors;
 import io.tailrace.localservers.Directories;
 import io.tailrace.localservers.ServerPackage;
+import io.tailrace.proof.ProofAbortedException;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
@@ -74,6 +77,8 @@ abstract class AbstractProofVerb extends Verb.WithOutput {
                 Directories.delete(directory);
                 return ExitCodes.FAILED;
             }
+        } catch (ProofAbortedException e) {
+            throw new VerbFailedException(e.getMessage() + KafkaErrors.advice(e));
         }
     }
 

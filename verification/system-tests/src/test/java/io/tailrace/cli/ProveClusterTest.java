@@ -1,4 +1,4 @@
-package io.tailrace.cli.verbs.prove;
+package io.tailrace.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

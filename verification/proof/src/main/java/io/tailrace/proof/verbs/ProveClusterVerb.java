@@ -1,4 +1,4 @@
-package io.tailrace.cli.verbs.prove;
+package io.tailrace.proof.verbs;
 
 import io.tailrace.cli.output.ResultPrinter;
 import io.tailrace.cli.output.UsageError;
@@ -60,7 +60,7 @@ final class ProveClusterVerb extends AbstractProofVerb {
 
     @Override
     public Integer call() throws IOException, SQLException {
-        // By name, because that class lists the verbs.
+        // By name, because that class is not public.
         ClusterSettings settings = UsageError.ifInvalid(() -> new ClusterSettings(
                 faults.isEmpty() ? ClusterFault.defaults() : faults, rounds, rate, seed(), "io.tailrace.cli.Tailrace"));
         return prove((directory, progress, cancelled) -> {

@@ -1,4 +1,4 @@
-package io.tailrace.cli.verbs.prove;
+package io.tailrace.proof.verbs;
 
 import io.tailrace.cli.output.UsageError;
 import io.tailrace.cli.output.VerbFailedException;
@@ -30,7 +30,7 @@ import picocli.CommandLine.TypeConversionException;
 /** The {@code prove} verbs, which verify the delivery guarantees by injecting faults. */
 @Command(
         name = "prove",
-        description = "Verify the delivery guarantees by injecting faults and then checking every row.",
+        description = "Verify the delivery guarantees by injecting faults and then checking every row. Needs a checkout.",
         subcommands = {
             ProveVerbs.ProveEngine.class,
             ProveVerbs.ProveRouter.class,
@@ -249,9 +249,8 @@ public final class ProveVerbs extends Verb.Group {
 
     @Command(
             name = "setups",
-            aliases = "houses",
             description =
-                    "Test Tailrace with other server versions, minimal privileges, poolers and TLS. Needs a checkout. Without"
+                    "Test Tailrace with other server versions, minimal privileges, poolers and TLS. Without"
                             + " pgbouncer, two setups print \"not run\" and the proof fails. Logs are kept in verification/system-tests/target.")
     static final class ProveSetups extends Verb {
 
