@@ -1011,7 +1011,8 @@
       <id>publish</id>
       <properties>
         <maven.test.skip>true</maven.test.skip>
-        <!-- What applications use, below io/tailrace: whole packages, and classes of packages that also have internal ones. -->
+        <!-- What applications use, below io/tailrace: whole packages, and classes of packages that also have internal ones.
+             The package-info.java of each says so. -->
         <supported.classes>
           client/* client/trace/* jackson3/* migrations/Flyway* migrations/Liquibase*
           opentelemetry/* testing/* testing/postgres/TestDatabase
@@ -1104,7 +1105,7 @@
                 </additionalDependency>
               </additionalDependencies>
               <!-- The default claims a copyright. -->
-              <bottom>Tailrace ${project.version}</bottom>
+              <bottom>Tailrace ${project.version}. These pages show the packages and classes for applications; all others are internal.</bottom>
               <doclint>none</doclint>
               <quiet>true</quiet>
               <legacyMode>true</legacyMode>

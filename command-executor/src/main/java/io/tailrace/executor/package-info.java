@@ -7,6 +7,8 @@
  * scrub} erases secrets from finished rows. This package assembles these steps for commands and for each subscription.
  * {@link FastPath} handles events without waiting for Kafka.
  *
+ * <p>Of this package, only the classes that the published Javadoc shows are for applications.
+ *
  * <p>See docs/design/claims.md and docs/design/subscriptions.md for the design.
  */
 @NullMarked

@@ -1,6 +1,8 @@
 /**
  * The annotations that make an application's methods handlers, and the search for such methods.
  *
+ * <p>This package is for applications.
+ *
  * <p>See docs/design/applications.md for the design.
  */
 @NullMarked

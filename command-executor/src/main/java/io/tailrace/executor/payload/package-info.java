@@ -1,4 +1,8 @@
-/** Reads payloads: the Jackson 2 codec, upcasters on maps, and errors without payload values. */
+/**
+ * Reads payloads: the Jackson 2 codec, upcasters on maps, and errors without payload values.
+ *
+ * <p>This package is for applications.
+ */
 @NullMarked
 package io.tailrace.executor.payload;
 

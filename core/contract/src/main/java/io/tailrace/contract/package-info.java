@@ -4,6 +4,8 @@
  * io.tailrace.contract.StopSignal} and {@link io.tailrace.contract.Deadline}.
  *
  * <p>This module does not depend on Kafka, JDBC or a logging library.
+ *
+ * <p>Of this package, only the classes that the published Javadoc shows are for applications.
  */
 @NullMarked
 package io.tailrace.contract;

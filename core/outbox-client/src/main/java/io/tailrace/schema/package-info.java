@@ -6,6 +6,8 @@
  * io.tailrace.schema.Schema} prints, applies and checks them. The order is tables, functions, publication, slot, source
  * row, grants, so that every row is captured.
  *
+ * <p>Of this package, only the classes that the published Javadoc shows are for applications.
+ *
  * <p>See docs/design/database.md for the design.
  */
 @NullMarked

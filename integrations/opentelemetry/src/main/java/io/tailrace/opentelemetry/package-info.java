@@ -1,6 +1,8 @@
 /**
  * Records Tailrace's spans with the OpenTelemetry API.
  *
+ * <p>This package is for applications.
+ *
  * <p>See docs/design/applications.md for the design.
  */
 @NullMarked

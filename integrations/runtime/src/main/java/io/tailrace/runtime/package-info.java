@@ -1,4 +1,8 @@
-/** Runs parts of Tailrace inside an application. */
+/**
+ * Runs parts of Tailrace inside an application.
+ *
+ * <p>This package is for applications.
+ */
 @NullMarked
 package io.tailrace.runtime;
 

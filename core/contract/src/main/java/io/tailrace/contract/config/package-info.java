@@ -6,6 +6,8 @@
  * reports all problems together. It records each value with its origin in {@link Settings}, and builds the released
  * records. {@link ConfigReference} generates the reference page from the same declarations.
  *
+ * <p>Of this package, only the classes that the published Javadoc shows are for applications.
+ *
  * <p>See docs/design/structure.md for the design.
  */
 @NullMarked

@@ -1,6 +1,8 @@
 /**
  * Event contracts and the schema registry, as the parts see them. The module {@code tailrace-formats} implements both.
  *
+ * <p>Of this package, only the classes that the published Javadoc shows are for applications.
+ *
  * <p>See docs/design/contracts.md for the design.
  */
 @NullMarked

@@ -1,6 +1,8 @@
 /**
  * Defines recurring commands, and decides which of their instants run. It reads neither a clock nor a database.
  *
+ * <p>Of this package, only the classes that the published Javadoc shows are for applications.
+ *
  * <p>See docs/design/commands.md for the design.
  */
 @NullMarked

@@ -1,4 +1,8 @@
-/** Gives tests a migrated database on an embedded PostgreSQL. */
+/**
+ * Gives tests a migrated database on an embedded PostgreSQL.
+ *
+ * <p>This package is for applications.
+ */
 @NullMarked
 package io.tailrace.testing.postgres;
 

@@ -1,4 +1,8 @@
-/** Runs handlers in Spring's test transaction. Needs the test starter or {@code io.tailrace:testing}. */
+/**
+ * Runs handlers in Spring's test transaction. Needs the test starter or {@code io.tailrace:testing}.
+ *
+ * <p>This package is for applications.
+ */
 @NullMarked
 package io.tailrace.spring.test;
 
