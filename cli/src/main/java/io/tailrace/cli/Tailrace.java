@@ -154,6 +154,9 @@ final class Tailrace extends Verb {
     /** Builds a parser with the verbs that the arguments need, because loading all is slow. No arguments select all. */
     static CommandLine commandLine(String... arguments) {
         CommandLine line = new CommandLine(new Tailrace());
+        // Otherwise an unknown verb is passed over, and the error or help is that of a later word, as in "prove
+        // engine".
+        line.getCommandSpec().parser().stopAtPositional(true);
         boolean isRootOnly = arguments.length == 1 && ROOT_OPTIONS.contains(arguments[0]);
         for (Class<?> verb : verbsFor(verbName(arguments))) {
             line.addSubcommand(isRootOnly ? summary(verb.getAnnotation(Command.class)) : verb);

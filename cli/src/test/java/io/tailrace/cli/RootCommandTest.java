@@ -50,9 +50,10 @@ class RootCommandTest {
     }
 
     /** This module's class path lacks the proofs, as that of a package does. */
-    @Test
-    void saysWhereTheProofsAre() {
-        assertThat(tailrace("prove", "engine", "--kills", "5").err()).contains("`./tailrace prove` in a checkout");
+    @ParameterizedTest
+    @ValueSource(strings = {"prove", "prove --help", "prove engine", "prove engine --kills 5"})
+    void saysWhereTheProofsAre(String line) {
+        assertThat(tailrace(line.split(" ")).err()).contains("`./tailrace prove` in a checkout");
     }
 
     @Test

@@ -43,7 +43,21 @@ class ProveVerbsTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"prove", "prove engine --kills 0", "prove engine --fault everything", "prove engine --resume stock --fault zombie", "prove router --kills 0", "prove router --guarantee sometimes", "prove cluster --rounds 0", "prove cluster --rate 0", "prove cluster --fault everything", "prove commands --kills 0", "prove commands --outage 1s", "prove commands --guarantee sometimes"})
+    @ValueSource(
+            strings = {
+                "prove",
+                "prove engine --kills 0",
+                "prove engine --fault everything",
+                "prove engine --resume stock --fault zombie",
+                "prove router --kills 0",
+                "prove router --guarantee sometimes",
+                "prove cluster --rounds 0",
+                "prove cluster --rate 0",
+                "prove cluster --fault everything",
+                "prove commands --kills 0",
+                "prove commands --outage 1s",
+                "prove commands --guarantee sometimes"
+            })
     void invalidCommandLineExitsWithUsageCode(String line) {
         assertThat(run(line)).isEqualTo(ExitCodes.USAGE);
         assertThat(out.toString()).isEmpty();
@@ -62,11 +76,16 @@ class ProveVerbsTest {
         StringBuilder manual = new StringBuilder(Files.readString(Repository.path("README.md")));
         manual.append(Files.readString(Repository.path("CHANGELOG.md")));
         try (Stream<Path> files = Files.walk(Repository.path("docs"))) {
-            for (Path page : files.filter(file -> file.toString().endsWith(".md")).toList()) {
+            for (Path page :
+                    files.filter(file -> file.toString().endsWith(".md")).toList()) {
                 manual.append(Files.readString(page));
             }
         }
-        List<String> commands = DOCUMENTED.matcher(manual).results().map(match -> match.group(1)).toList();
+        List<String> commands = DOCUMENTED
+                .matcher(manual)
+                .results()
+                .map(match -> match.group(1))
+                .toList();
 
         assertThat(commands).hasSizeGreaterThan(10);
         commands.forEach(command -> Tailrace.commandLine("prove").parseArgs(command.split(" ")));
@@ -77,6 +96,8 @@ class ProveVerbsTest {
         return Tailrace.commandLine(words)
                 // The default strategy would change the log levels of this JVM.
                 .setExecutionStrategy(new CommandLine.RunLast())
-                .setOut(new PrintWriter(out)).setErr(new PrintWriter(err)).execute(words);
+                .setOut(new PrintWriter(out))
+                .setErr(new PrintWriter(err))
+                .execute(words);
     }
 }

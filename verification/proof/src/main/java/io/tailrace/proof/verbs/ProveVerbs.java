@@ -30,7 +30,8 @@ import picocli.CommandLine.TypeConversionException;
 /** The {@code prove} verbs, which verify the delivery guarantees by injecting faults. */
 @Command(
         name = "prove",
-        description = "Verify the delivery guarantees by injecting faults and then checking every row. Needs a checkout.",
+        description =
+                "Verify the delivery guarantees by injecting faults and then checking every row. Needs a checkout.",
         subcommands = {
             ProveVerbs.ProveEngine.class,
             ProveVerbs.ProveRouter.class,
