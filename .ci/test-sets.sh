@@ -54,6 +54,7 @@ tests_of_module() {
         integrations/opentelemetry) others=$(tests_named Tracing) ;;
         integrations/runtime) others="cli $system/deployment" ;;
         integrations/spring/*) others=integrations/spring ;;
+        verification/proof) others=$(tests_named /Prove) ;;
     esac
     # The rules of the repository and the reference pages concern every module.
     find_tests <<<"$1 $others $system/repository $system/surface"
