@@ -7,7 +7,6 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.Timer;
 import io.tailrace.contract.Health;
-import io.tailrace.contract.MetricNames;
 import io.tailrace.engine.StartupTimer.StartupStep;
 import io.tailrace.engine.publish.BatchPublisher;
 import io.tailrace.engine.publish.CaptureProgress;
@@ -37,12 +36,12 @@ public final class EngineMetrics {
     private final MeterRegistry registry;
     private final Tags tags;
     private final Activity activity;
-    private final List<Counter> rows;
-    private final List<Counter> batches;
-    private final List<Counter> restarts;
-    private final List<Counter> skipped;
-    private final List<Counter> omitted;
-    private final List<Counter> refused;
+    private final Counter rows;
+    private final Counter batches;
+    private final Counter restarts;
+    private final Counter skipped;
+    private final Counter omitted;
+    private final Counter refused;
     private final DistributionSummary batchSize;
     private final Timer batchDuration;
     private final Timer commitToRaw;
@@ -60,15 +59,15 @@ public final class EngineMetrics {
         this.health = health;
         this.registry = registry;
         this.tags = Tags.of("slot", slot);
-        rows = counters("rows", "Rows and control messages committed to the raw topics");
-        batches = counters("batches", "Batches processed, including those with nothing to write to Kafka");
-        restarts = counters("restarts", "Restarts of the stream after a failure");
-        skipped = counters(
+        rows = counter("rows", "Rows and control messages committed to the raw topics");
+        batches = counter("batches", "Batches processed, including those with nothing to write to Kafka");
+        restarts = counter("restarts", "Restarts of the stream after a failure");
+        skipped = counter(
                 "skipped.at.start", "Rows skipped after a restart because they were already in the raw topics");
-        omitted = counters(
+        omitted = counter(
                 "payloads.omitted",
                 "Rows too large for Kafka, which were sent without their payload and become dead letters");
-        refused = counters("messages.refused", "WAL messages without a valid signature");
+        refused = counter("messages.refused", "WAL messages without a valid signature");
         batchSize = DistributionSummary.builder(PREFIX + "batch.size")
                 .description("Rows per Kafka transaction")
                 .baseUnit("rows")
@@ -165,11 +164,11 @@ public final class EngineMetrics {
     }
 
     void recordBatch(BatchPublisher.BatchStats batch) {
-        batches.forEach(Counter::increment);
-        skipped.forEach(counter -> counter.increment(batch.skipped()));
-        omitted.forEach(counter -> counter.increment(batch.omitted()));
+        batches.increment();
+        skipped.increment(batch.skipped());
+        omitted.increment(batch.omitted());
         if (batch.rows() > 0) {
-            rows.forEach(counter -> counter.increment(batch.rows()));
+            rows.increment(batch.rows());
             activity.passedOn(batch.rows() - batch.controls());
             batchSize.record(batch.rows());
             batchDuration.record(batch.duration());
@@ -185,11 +184,11 @@ public final class EngineMetrics {
     }
 
     void recordRefusedMessage() {
-        refused.forEach(Counter::increment);
+        refused.increment();
     }
 
     void recordRestart() {
-        restarts.forEach(Counter::increment);
+        restarts.increment();
     }
 
     void watchMovedTables(Supplier<OptionalInt> broken) {
@@ -200,23 +199,19 @@ public final class EngineMetrics {
         leaseHeld = held;
     }
 
-    private List<Counter> counters(String name, String description) {
-        return MetricNames.withAlias(PREFIX + name).stream()
-                .map(each -> Counter.builder(each)
+    private Counter counter(String name, String description) {
+        return Counter.builder(PREFIX + name)
                         .description(description)
                         .tags(tags)
-                        .register(registry))
-                .toList();
+                        .register(registry);
     }
 
     private void gauge(String name, @Nullable String unit, String description, ToDoubleFunction<EngineMetrics> value) {
-        for (String each : MetricNames.withAlias(PREFIX + name)) {
-            Gauge.builder(each, this, value)
+        Gauge.builder(PREFIX + name, this, value)
                     .description(description)
                     .baseUnit(unit)
                     .tags(tags)
                     .register(registry);
-        }
     }
 
     private void slotGauge(String name, @Nullable String unit, String description, ToDoubleFunction<SlotStats> value) {

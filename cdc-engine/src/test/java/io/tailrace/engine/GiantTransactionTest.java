@@ -81,7 +81,7 @@ class GiantTransactionTest {
         try (EngineFixture second = new EngineFixture(stack).started()) {
             stack.reader().awaitCount(2, Duration.ofMinutes(2), second.topics.rawEvents());
             assertThat(second.registry
-                            .get(EngineMetrics.PREFIX + "rebuilds")
+                            .get(EngineMetrics.PREFIX + "restarts")
                             .counter()
                             .count())
                     .as("restarts of the stream")

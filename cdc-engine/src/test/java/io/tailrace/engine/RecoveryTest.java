@@ -535,7 +535,7 @@ class RecoveryTest {
             stack.execute("INSERT INTO tailrace.outbox (event_name) VALUES ('a.b')");
             stack.reader().awaitCount(1, EngineFixture.TIMEOUT, fixture.topics.rawEvents());
             assertThat(fixture.registry
-                            .get("tailrace.engine.rebuilds")
+                            .get("tailrace.engine.restarts")
                             .counter()
                             .count())
                     .isZero();

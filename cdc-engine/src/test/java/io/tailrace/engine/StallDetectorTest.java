@@ -71,7 +71,7 @@ class StallDetectorTest {
             stack.reader().awaitCount(1, RESTART_TIMEOUT, fixture.topics.rawEvents());
             fixture.awaitState(Health.State.READY);
             assertThat(fixture.registry
-                            .get("tailrace.engine.rebuilds")
+                            .get("tailrace.engine.restarts")
                             .counter()
                             .count())
                     .isPositive();

@@ -50,12 +50,12 @@ final class ChildExecutor {
                 Clock.systemUTC());
         executor.start();
         for (int lost = 0; !never.await(50, TimeUnit.MILLISECONDS); ) {
-            int now = (int) ExecutorFixture.count(meters, "tailrace.executor.stepped.back", "why", "lost");
+            int now = (int) ExecutorFixture.count(meters, "tailrace.executor.backoffs", "why", "lost");
             if (now > lost) {
                 lost = now;
                 System.out.println("lost " + lost);
             }
-            if (meters.find("tailrace.executor.answers.outdated").counter() != null) {
+            if (meters.find("tailrace.executor.replies.outdated").counter() != null) {
                 System.out.println("outdated");
             }
         }

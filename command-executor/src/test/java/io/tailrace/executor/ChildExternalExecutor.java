@@ -33,7 +33,7 @@ final class ChildExternalExecutor {
         CountDownLatch never = new CountDownLatch(1);
         boolean logged = false;
         while (!never.await(50, TimeUnit.MILLISECONDS)) {
-            if (!logged && ExecutorFixture.count(meters, "tailrace.executor.stepped.back", "why", "fenced") > 0) {
+            if (!logged && ExecutorFixture.count(meters, "tailrace.executor.backoffs", "why", "fenced") > 0) {
                 logged = true;
                 System.out.println("fenced");
             }

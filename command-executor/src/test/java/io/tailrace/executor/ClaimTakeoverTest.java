@@ -73,7 +73,7 @@ class ClaimTakeoverTest {
             shop.awaitStatus(id, "COMPLETED");
             shop.awaitStatus(next, "COMPLETED");
             assertThat(runs).hasValue(3);
-            assertThat(ExecutorFixture.count(meters, "tailrace.executor.stepped.back", "why", "lost"))
+            assertThat(ExecutorFixture.count(meters, "tailrace.executor.backoffs", "why", "lost"))
                     .isGreaterThanOrEqualTo(1);
             assertThat(shop.effects(id)).isEqualTo(1);
             assertThat(shop.effects(next)).isEqualTo(1);
@@ -109,7 +109,7 @@ class ClaimTakeoverTest {
                 return Result.success();
             }));
             // The new owner finds the running rows locked. A cleanly released partition has no crash suspects.
-            shop.awaitMeter(meters, "tailrace.executor.stepped.back", "why", "busy", 1);
+            shop.awaitMeter(meters, "tailrace.executor.backoffs", "why", "busy", 1);
             go.countDown();
             for (int i = 0; i < 4; i++) {
                 shop.awaitStatus(running[i], "COMPLETED");

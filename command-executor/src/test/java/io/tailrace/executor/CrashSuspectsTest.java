@@ -188,10 +188,10 @@ class CrashSuspectsTest {
             Thread locker = new Thread(() -> DatabaseFaults.lockKey(shop, other, "a"));
             locker.start();
             shop.awaitCount(DatabaseFaults.COUNT_KEY_LOCK_WAITERS, 1);
-            double busy = ExecutorFixture.count(meters, "tailrace.executor.stepped.back", "why", "busy");
+            double busy = ExecutorFixture.count(meters, "tailrace.executor.backoffs", "why", "busy");
             go.countDown();
             locker.join();
-            shop.awaitMeter(meters, "tailrace.executor.stepped.back", "why", "busy", busy + 1);
+            shop.awaitMeter(meters, "tailrace.executor.backoffs", "why", "busy", busy + 1);
             // The first run's provisional failure was refunded. The second remains, and the dedup_key stays reserved.
             assertThat(failureColumns(shop.row(id)))
                     .containsEntry("status", "PENDING")

@@ -73,7 +73,7 @@ class ExternalHandlerTest {
             shop.executor(shop.config, meters, slow);
             shop.sendDue(id, "call", null, 0);
             shop.redeliver(id, "call", null, 0, "1:0");
-            shop.awaitMeter(meters, "tailrace.executor.stepped.back", "why", "busy", 2);
+            shop.awaitMeter(meters, "tailrace.executor.backoffs", "why", "busy", 2);
             String first = shop.row(id).get("claimed_until");
             // Wait for at least three renewals, well past the initial lease.
             shop.awaitCount(
@@ -183,7 +183,7 @@ class ExternalHandlerTest {
             stack.execute("UPDATE tailrace.internal_command SET claimed_until = now() + '1 hour', claim_token = '"
                     + otherToken + "'");
 
-            shop.awaitMeter(meters, "tailrace.executor.stepped.back", "why", "busy", 1);
+            shop.awaitMeter(meters, "tailrace.executor.backoffs", "why", "busy", 1);
             assertThat(shop.row(id))
                     .containsEntry("status", "PENDING")
                     .containsEntry("attempts", "0")
@@ -227,7 +227,7 @@ class ExternalHandlerTest {
                     .containsEntry("tailrace-attempt", "1")
                     .containsEntry("tailrace-error-class", "ClaimExpired");
             unblock.countDown();
-            shop.awaitMeter(meters, "tailrace.executor.stepped.back", "why", "fenced", 1);
+            shop.awaitMeter(meters, "tailrace.executor.backoffs", "why", "fenced", 1);
             assertThat(shop.row(id)).containsEntry("status", "PENDING").containsEntry("attempts", "1");
             assertThat(shop.repliesTo(stubborn, 1).get(0))
                     .containsEntry("tailrace-attempt", "1")
@@ -238,7 +238,7 @@ class ExternalHandlerTest {
     }
 
     private static int stuckHandlers(SimpleMeterRegistry meters) {
-        return (int) meters.get("tailrace.executor.outlasting").gauge().value();
+        return (int) meters.get("tailrace.executor.stuck.handlers").gauge().value();
     }
 
     private static void awaitUninterruptibly(CountDownLatch latch) {

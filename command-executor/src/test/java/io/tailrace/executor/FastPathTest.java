@@ -223,7 +223,7 @@ class FastPathTest {
             CompletableFuture<Dispatched> dispatched = CompletableFuture.supplyAsync(() -> two.dispatch(fastFirst));
             two.awaitEntered(fastFirst);
             two.sendViaKafka(fastFirst);
-            two.shop.awaitMeter(two.meters, "tailrace.executor.stepped.back", "why", "busy", 1);
+            two.shop.awaitMeter(two.meters, "tailrace.executor.backoffs", "why", "busy", 1);
             two.unblock(fastFirst);
             assertThat(dispatched.get(1, TimeUnit.MINUTES).outcome()).isEqualTo(Outcome.HANDLED);
             two.awaitOutcome("settled", 1);

@@ -127,7 +127,7 @@ class KeyOrderingTest {
             inHandler.await();
             // A duplicate on the other topic reaches another worker, as after a rebalance.
             shop.redeliver(first, "ship", "o-1", 0, "1:0");
-            shop.awaitMeter(meters, "tailrace.executor.stepped.back", "why", "busy", 2);
+            shop.awaitMeter(meters, "tailrace.executor.backoffs", "why", "busy", 2);
             fail.countDown();
             List<ConsumerRecord<byte[], byte[]>> replies = shop.replies(3);
             assertThat(shop.row(first)).containsEntry("attempts", "1").containsEntry("turn", "1");
@@ -177,7 +177,7 @@ class KeyOrderingTest {
             }
             shop.awaitUntil(() -> meters.stream()
                             .mapToDouble(registry ->
-                                    ExecutorFixture.count(registry, "tailrace.executor.stepped.back", "why", "busy"))
+                                    ExecutorFixture.count(registry, "tailrace.executor.backoffs", "why", "busy"))
                             .sum()
                     > 2);
             fail.countDown();

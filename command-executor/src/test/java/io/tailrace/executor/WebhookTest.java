@@ -362,7 +362,7 @@ class WebhookTest {
                     .isOne();
             SimpleMeterRegistry meters = new SimpleMeterRegistry();
             shop.executor(shop.config, meters);
-            shop.awaitMeter(meters, "tailrace.executor.stepped.back", "why", "busy", 2);
+            shop.awaitMeter(meters, "tailrace.executor.backoffs", "why", "busy", 2);
             assertThat(dependency.requests).hasSize(1);
 
             stack.execute("UPDATE tailrace.internal_command SET claimed_until = now() WHERE id = '" + id + "'");

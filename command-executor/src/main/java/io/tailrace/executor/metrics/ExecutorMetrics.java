@@ -5,7 +5,6 @@ import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Timer;
 import io.micrometer.core.instrument.search.Search;
-import io.tailrace.contract.MetricNames;
 import io.tailrace.contract.record.PauseKind;
 import io.tailrace.contract.record.RecordKind;
 import io.tailrace.kafka.history.Activity;
@@ -271,13 +270,11 @@ public final class ExecutorMetrics extends HandlerMetrics {
     }
 
     private void gauge(String name, String description, Supplier<Number> value, @Nullable String unit, String... tags) {
-        for (String each : MetricNames.withAlias(PREFIX + name)) {
-            Gauge.builder(each, value)
+        Gauge.builder(PREFIX + name, value)
                     .description(description)
                     .baseUnit(unit)
                     .tags(commonTags.and(tags))
                     .register(registry);
-        }
     }
 
     /** Removes the gauges of an executor that is being replaced, which would keep reporting its last values. */

@@ -5,7 +5,6 @@ import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.Timer;
-import io.tailrace.contract.MetricNames;
 import java.time.Duration;
 import java.util.Locale;
 import java.util.Set;
@@ -70,9 +69,7 @@ public class HandlerMetrics {
     }
 
     final void count(String name, int amount, String... tags) {
-        for (String each : MetricNames.withAlias(PREFIX + name)) {
-            Counter.builder(each).tags(commonTags.and(tags)).register(registry).increment(amount);
-        }
+        Counter.builder(PREFIX + name).tags(commonTags.and(tags)).register(registry).increment(amount);
     }
 
     static String tagValue(Enum<?> value) {

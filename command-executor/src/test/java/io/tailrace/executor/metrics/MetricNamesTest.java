@@ -42,23 +42,6 @@ class MetricNamesTest {
     }
 
     @Test
-    void countsUnderBothNamesInRegistryThatPublishesInSteps() {
-        MockClock clock = new MockClock();
-        SimpleConfig config = Map.of("simple.mode", "step")::get;
-        SimpleMeterRegistry registry = new SimpleMeterRegistry(config, clock);
-        ExecutorMetrics metrics = new ExecutorMetrics(registry, "shop", "commands", 1);
-
-        for (int step = 0; step < 2; step++) {
-            metrics.recordReply(RecordKind.DONE);
-            clock.add(config.step());
-            assertThat(registry.get("tailrace.executor.replies").counter().count())
-                    .isOne();
-            assertThat(registry.get("tailrace.executor.answers").counter().count())
-                    .isOne();
-        }
-    }
-
-    @Test
     void refusedScrubsAreCountedFromZero() {
         SimpleMeterRegistry registry = new SimpleMeterRegistry();
         new ExecutorMetrics(registry, "shop", "commands", 1).registerScrubLag(() -> 0);

@@ -5,7 +5,6 @@ import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.Timer;
-import io.tailrace.contract.MetricNames;
 import io.tailrace.operations.verify.Verdict;
 import io.tailrace.operations.verify.VerifyRecords;
 import io.tailrace.operations.verify.VerifyReport;
@@ -41,8 +40,8 @@ public final class UpkeepMetrics {
 
     private final MeterRegistry registry;
     private final Tags tags;
-    private final List<Counter> dispatched;
-    private final List<Counter> announced;
+    private final Counter dispatched;
+    private final Counter announced;
 
     /** The latest result by channel; empty before the first check. */
     private final Map<String, CheckResult> results = new ConcurrentHashMap<>();
@@ -77,8 +76,8 @@ public final class UpkeepMetrics {
                 "1 if the last purge failed or was postponed",
                 null,
                 () -> active.getAsBoolean() ? purgeBlocked : Double.NaN);
-        this.dispatched = counters("dispatched.rows", "Rows dispatched again", tags);
-        this.announced = counters("requested.dead.letters", "Dead letters requested again", tags);
+        this.dispatched = counter("dispatched.rows", "Rows dispatched again", tags);
+        this.announced = counter("requested.dead.letters", "Dead letters requested again", tags);
         for (Job job : Job.values()) {
             failures(job);
             timer(job);
@@ -127,8 +126,8 @@ public final class UpkeepMetrics {
     }
 
     void recordUnverified(Duration skipped) {
-        counters("unverified.seconds", "Time whose rows verification has left out", tags)
-                .forEach(counter -> counter.increment(skipped.toMillis() / 1e3));
+        counter("unverified.seconds", "Time whose rows verification has left out", tags)
+                .increment(skipped.toMillis() / 1e3);
     }
 
     void resetVerification() {
@@ -165,18 +164,18 @@ public final class UpkeepMetrics {
     }
 
     void recordDispatched(OverdueCounts rows) {
-        dispatched.forEach(counter -> counter.increment((double) rows.pending()));
-        announced.forEach(counter -> counter.increment((double) rows.dead()));
+        dispatched.increment((double) rows.pending());
+        announced.increment((double) rows.dead());
     }
 
     void recordExpired(String channel, long letters) {
-        counters("expired.letters", "Expired dead letters", tags.and("x", channel))
-                .forEach(counter -> counter.increment((double) letters));
+        counter("expired.letters", "Expired dead letters", tags.and("x", channel))
+                .increment((double) letters);
     }
 
     void recordPurged(String table, long rows) {
-        counters("purged.rows", "Deleted rows", tags.and("table", table))
-                .forEach(counter -> counter.increment((double) rows));
+        counter("purged.rows", "Deleted rows", tags.and("table", table))
+                .increment((double) rows);
     }
 
     void recordPurgeBlocked(boolean isBlocked) {
@@ -199,7 +198,7 @@ public final class UpkeepMetrics {
     }
 
     void recordFailure(Job job) {
-        failures(job).forEach(Counter::increment);
+        failures(job).increment();
     }
 
     void recordDuration(Job job, Duration time) {
@@ -218,8 +217,8 @@ public final class UpkeepMetrics {
         return tags.and("task", job.text(), "job", job.text());
     }
 
-    private List<Counter> failures(Job job) {
-        return counters("failures", "Failed passes", jobTags(job));
+    private Counter failures(Job job) {
+        return counter("failures", "Failed passes", jobTags(job));
     }
 
     private Timer timer(Job job) {
@@ -229,23 +228,19 @@ public final class UpkeepMetrics {
                 .register(registry);
     }
 
-    private List<Counter> counters(String name, String description, Tags allTags) {
-        return MetricNames.withAlias(PREFIX + name).stream()
-                .map(each -> Counter.builder(each)
+    private Counter counter(String name, String description, Tags allTags) {
+        return Counter.builder(PREFIX + name)
                         .description(description)
                         .tags(allTags)
-                        .register(registry))
-                .toList();
+                        .register(registry);
     }
 
     private void gauge(String name, String description, @Nullable String unit, DoubleSupplier value) {
-        for (String each : MetricNames.withAlias(PREFIX + name)) {
-            Gauge.builder(each, value::getAsDouble)
+        Gauge.builder(PREFIX + name, value::getAsDouble)
                     .description(description)
                     .baseUnit(unit)
                     .tags(tags)
                     .strongReference(true)
                     .register(registry);
-        }
     }
 }

@@ -123,9 +123,9 @@ class LostRowReconcilerTest {
                     .containsExactlyInAnyOrder("11 at 0", "12 at 3", "13 at 5", "14 at 1");
             assertThat(gauge("lagging")).isZero();
         }
-        assertThat(counter("woken.rows")).isGreaterThanOrEqualTo(3);
-        assertThat(counter("woken.rows") % 3).isZero();
-        assertThat(counter("announced.rows")).isGreaterThanOrEqualTo(1);
+        assertThat(counter("dispatched.rows")).isGreaterThanOrEqualTo(3);
+        assertThat(counter("dispatched.rows") % 3).isZero();
+        assertThat(counter("requested.dead.letters")).isGreaterThanOrEqualTo(1);
         assertThat(tables.column(0x12, "concat(status, turn, attempts, place)")).isEqualTo("PENDING307");
     }
 
@@ -220,7 +220,7 @@ class LostRowReconcilerTest {
             assertThat(stack.reader().read(names.redelivery("billing"))).isEmpty();
 
             commitInboxOffsets(stack, config, 1);
-            await().atMost(TIMEOUT).until(() -> counter("woken.rows") > 0);
+            await().atMost(TIMEOUT).until(() -> counter("dispatched.rows") > 0);
             assertThat(gauge("overdue.rows")).isEqualTo(7);
             assertThat(gauge("lagging")).isZero();
         }

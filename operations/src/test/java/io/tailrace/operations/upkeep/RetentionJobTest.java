@@ -103,7 +103,7 @@ class RetentionJobTest {
         long before = tables.rows().size();
         TailraceConfig week = tables.config.with(new RetentionConfig(Duration.ofDays(7), Duration.ofDays(30), NEVER));
         try (Upkeep upkeep = startRetention(week)) {
-            await().atMost(TIMEOUT).until(() -> gauge("on.duty") == 1);
+            await().atMost(TIMEOUT).until(() -> gauge("active") == 1);
             SimpleMeterRegistry idle = new SimpleMeterRegistry();
             try (Upkeep second = startRetention(week, idle)) {
                 assertThat((long) tables.rows().size())
@@ -112,7 +112,7 @@ class RetentionJobTest {
                 try (TableFixture.SlotAdvancer engine = tables.startAdvancer()) {
                     await().atMost(TIMEOUT).until(() -> tables.rows().equals(Set.of(2, 3, 13, 14, 15, 22)));
                 }
-                assertThat(idle.get("tailrace.upkeep.on.duty").gauge().value()).isZero();
+                assertThat(idle.get("tailrace.upkeep.active").gauge().value()).isZero();
                 assertThat(idle.find("tailrace.upkeep.purged.rows").counters()).isEmpty();
             }
             await().atMost(TIMEOUT)

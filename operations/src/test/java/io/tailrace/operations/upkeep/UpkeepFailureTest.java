@@ -45,7 +45,7 @@ class UpkeepFailureTest {
 
         runUntilSecondFailure(config, InstantSource.system());
 
-        assertThat(registry.get("tailrace.upkeep.woken.rows").counter().count()).isPositive();
+        assertThat(registry.get("tailrace.upkeep.dispatched.rows").counter().count()).isPositive();
     }
 
     @Tag("long")

@@ -7,7 +7,6 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.MultiGauge;
 import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.Timer;
-import io.tailrace.contract.MetricNames;
 import io.tailrace.contract.history.Subject;
 import io.tailrace.contract.name.RowName;
 import io.tailrace.contract.name.Topics;
@@ -64,10 +63,10 @@ public final class RouterMetrics {
     private final InstantSource clock;
     private final Map<String, DeadLetterMetrics> deadLetters = new ConcurrentHashMap<>();
     /** Cached, because a registry lookup is significant next to the microseconds that a row takes. */
-    private final Map<String, List<Counter>> counters = new ConcurrentHashMap<>();
+    private final Map<String, Counter> counters = new ConcurrentHashMap<>();
 
     /** Every row increments these, so they are found without building a key. */
-    private final Map<String, List<Counter>> routedByChannel = new ConcurrentHashMap<>();
+    private final Map<String, Counter> routedByChannel = new ConcurrentHashMap<>();
 
     /** Creates metrics whose history nobody records. */
     public RouterMetrics(MeterRegistry registry, InstantSource clock) {
@@ -104,15 +103,13 @@ public final class RouterMetrics {
                 .description("Schema ids that the registry has lost, or given to another schema")
                 .register(registry);
         for (String channel : List.of(Topics.EVENTS, Topics.COMMANDS)) {
-            routedCounters(channel);
+            routedCounter(channel);
             registerChannel(channel);
         }
-        dispatchCounters(Topics.COMMANDS);
-        for (String each : MetricNames.withAlias(PREFIX + "suspended")) {
-            Gauge.builder(each, intakeStopped, Number::doubleValue)
+        dispatchCounter(Topics.COMMANDS);
+        Gauge.builder(PREFIX + "suspended", intakeStopped, Number::doubleValue)
                     .description("1 while an outage suspends the consumption of all rows")
                     .register(registry);
-        }
         this.topicDown = MultiGauge.builder(PREFIX + "topic.down")
                 .description("1 for each topic that cannot be written: a destination, or one of Tailrace's own")
                 .register(registry);
@@ -146,9 +143,9 @@ public final class RouterMetrics {
 
     /** Registers a channel's failure counters at zero. Prometheus sees no increase in a counter that starts at 1. */
     public void registerChannel(String channel) {
-        retryCounters(channel);
+        retryCounter(channel);
         for (Reason reason : Reason.values()) {
-            deadLetterCounters(channel, reason);
+            deadLetterCounter(channel, reason);
         }
     }
 
@@ -177,13 +174,13 @@ public final class RouterMetrics {
 
     public void recordRouted(String channel, String name, Duration sinceCommit) {
         UncommittedActivity.before(activity).delivered(channel, name, sinceCommit);
-        routedCounters(channel).forEach(Counter::increment);
+        routedCounter(channel).increment();
         commitToRouted.record(sinceCommit);
     }
 
     public void recordDueCommand(String channel, Duration late) {
         UncommittedActivity.before(activity).passedOn(1);
-        routedCounters(channel).forEach(Counter::increment);
+        routedCounter(channel).increment();
         lateness.record(late);
     }
 
@@ -193,17 +190,17 @@ public final class RouterMetrics {
     }
 
     public void recordRetry(String channel) {
-        retryCounters(channel).forEach(Counter::increment);
+        retryCounter(channel).increment();
     }
 
     public void recordDispatch(String channel) {
-        dispatchCounters(channel).forEach(Counter::increment);
+        dispatchCounter(channel).increment();
     }
 
     public void recordDeadLetter(String channel, @Nullable String name, Reason reason) {
         String validName = RowName.command(name == null ? "" : name).match(RowName::text, problem -> Subject.INVALID);
         UncommittedActivity.before(activity).deadLetter(channel, validName, reason);
-        deadLetterCounters(channel, reason).forEach(Counter::increment);
+        deadLetterCounter(channel, reason).increment();
     }
 
     /** Records the failed attempts of an event that was delivered or became a dead letter. */
@@ -265,46 +262,42 @@ public final class RouterMetrics {
         intakeStopped.set(isStopped ? 1 : 0);
     }
 
-    private List<Counter> routedCounters(String channel) {
-        List<Counter> known = routedByChannel.get(channel);
+    private Counter routedCounter(String channel) {
+        Counter known = routedByChannel.get(channel);
         return known != null
                 ? known
-                : routedByChannel.computeIfAbsent(channel, any -> counters("routed", "Rows routed", channel));
+                : routedByChannel.computeIfAbsent(channel, any -> counter("routed", "Rows routed", channel));
     }
 
-    private List<Counter> retryCounters(String channel) {
-        return counters("retried", "Failed attempts that are retried", channel);
+    private Counter retryCounter(String channel) {
+        return counter("retried", "Failed attempts that are retried", channel);
     }
 
-    private List<Counter> dispatchCounters(String channel) {
-        return counters("dispatched", "Rows dispatched from lanes to executors", channel);
+    private Counter dispatchCounter(String channel) {
+        return counter("dispatched", "Rows dispatched from lanes to executors", channel);
     }
 
-    private List<Counter> deadLetterCounters(String channel, Reason reason) {
+    private Counter deadLetterCounter(String channel, Reason reason) {
         return counters.computeIfAbsent(
                 "dead.letters " + channel + ' ' + reason,
-                any -> MetricNames.withAlias(PREFIX + "dead.letters").stream()
-                        .map(each -> Counter.builder(each)
+                any -> Counter.builder(PREFIX + "dead.letters")
                                 .description("Rows that became dead letters")
                                 .tag("x", channel)
                                 .tag("reason", reason.text())
-                                .register(registry))
-                        .toList());
+                                .register(registry));
     }
 
     private static long oldest(Set<TaskLaneMetrics> tasks) {
         return tasks.stream().mapToLong(TaskLaneMetrics::oldest).min().orElse(Long.MAX_VALUE);
     }
 
-    private List<Counter> counters(String name, String description, String channel) {
+    private Counter counter(String name, String description, String channel) {
         return counters.computeIfAbsent(
                 name + ' ' + channel,
-                any -> MetricNames.withAlias(PREFIX + name).stream()
-                        .map(each -> Counter.builder(each)
+                any -> Counter.builder(PREFIX + name)
                                 .description(description)
                                 .tag("x", channel)
-                                .register(registry))
-                        .toList());
+                                .register(registry));
     }
 
     private Timer timer(String name, String description) {
@@ -315,11 +308,9 @@ public final class RouterMetrics {
     }
 
     private void gauge(String name, String description, ToLongFunction<TaskLaneMetrics> value) {
-        for (String each : MetricNames.withAlias(PREFIX + name)) {
-            Gauge.builder(each, tasks, all -> all.stream().mapToLong(value).sum())
+        Gauge.builder(PREFIX + name, tasks, all -> all.stream().mapToLong(value).sum())
                     .description(description)
                     .register(registry);
-        }
     }
 
     /** The age in seconds; 0 if {@code oldest} is {@code Long.MAX_VALUE}, which means none. */

@@ -30,14 +30,14 @@ class RouterMetricValuesTest {
             driver.sendEvent("behind", "sales.order-placed", "k");
             assertThat(counter(driver, "retried", "events")).isEqualTo(1);
             assertThat(gauge(driver, "blocked.keys")).isEqualTo(1);
-            assertThat(gauge(driver, "parked.rows")).isEqualTo(2);
-            assertThat(gauge(driver, "parked.bytes")).isGreaterThan(100);
+            assertThat(gauge(driver, "waiting.rows")).isEqualTo(2);
+            assertThat(gauge(driver, "waiting.bytes")).isGreaterThan(100);
             driver.clock.advance(Duration.ofSeconds(5));
             assertThat(gauge(driver, "oldest.blocked.age")).isEqualTo(5);
 
             driver.advance(Duration.ofSeconds(12));
             assertThat(counter(driver, "routed", "events")).isEqualTo(2);
-            for (String name : List.of("blocked.keys", "parked.rows", "parked.bytes", "oldest.blocked.age")) {
+            for (String name : List.of("blocked.keys", "waiting.rows", "waiting.bytes", "oldest.blocked.age")) {
                 assertThat(gauge(driver, name)).as(name).isZero();
             }
             assertThat(driver.registry.get("tailrace.router.blocked").timer().count())
@@ -103,7 +103,7 @@ class RouterMetricValuesTest {
                     .as("after a duplicate reply")
                     .isEqualTo(1);
             driver.advance(Duration.ofSeconds(2));
-            assertThat(counter(driver, "released", "commands")).isEqualTo(1);
+            assertThat(counter(driver, "dispatched", "commands")).isEqualTo(1);
 
             driver.sendCommand("d", "ship-order", "j", driver.clock.instant().plusSeconds(1));
             driver.advance(Duration.ofMillis(1_200));

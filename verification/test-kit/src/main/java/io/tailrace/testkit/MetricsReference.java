@@ -19,7 +19,7 @@ public final class MetricsReference {
 
     private MetricsReference() {}
 
-    /** Asserts that the table under the heading lists exactly these metrics. It omits the labels that all of them have, and the aliases, which must equal their metrics. */
+    /** Asserts that the table under the heading lists exactly these metrics. It omits the labels that all of them have. */
     public static void assertListed(String heading, MeterRegistry registry) throws IOException {
         Map<String, Set<String>> labels = new TreeMap<>();
         meters(registry)
@@ -29,15 +29,6 @@ public final class MetricsReference {
         labels.values().forEach(common::retainAll);
         labels.values().forEach(own -> own.removeAll(common));
         ReferencePage page = new ReferencePage("metrics");
-        for (String name : List.copyOf(labels.keySet())) {
-            // In the table of aliases, the last cell is a metric's name.
-            String cell = page.description(name);
-            if (cell.matches("`tailrace_\\w+`")) {
-                assertEquals(
-                        series(registry, cell.replace("`", "")), series(registry, name), name + " must equal " + cell);
-                labels.remove(name);
-            }
-        }
         List<List<String>> rows = labels.entrySet().stream()
                 .map(metric -> List.of(
                         "`" + metric.getKey() + "`",
@@ -52,14 +43,6 @@ public final class MetricsReference {
         return registry.getMeters().stream()
                 .map(Meter::getId)
                 .filter(id -> !id.getName().endsWith(".histogram"));
-    }
-
-    private static Map<List<Tag>, Double> series(MeterRegistry registry, String name) {
-        return registry.getMeters().stream()
-                .filter(meter -> prometheus(meter.getId()).equals(name))
-                .collect(Collectors.toMap(
-                        meter -> meter.getId().getTags(),
-                        meter -> meter.measure().iterator().next().getValue()));
     }
 
     private static String prometheus(Meter.Id id) {

@@ -212,7 +212,7 @@ class ServerSettingsTest {
             await().atMost(TIMEOUT).until(() -> app.queryLong("SELECT count(*) FROM tailrace.internal_command") == 0);
             assertThat(List.of(firstMeters, secondMeters))
                     .extracting(meters ->
-                            meters.get("tailrace.upkeep.on.duty").gauge().value())
+                            meters.get("tailrace.upkeep.active").gauge().value())
                     .containsExactlyInAnyOrder(0.0, 1.0);
             await("the upkeep lock does not hold back vacuum")
                     .atMost(TIMEOUT)
