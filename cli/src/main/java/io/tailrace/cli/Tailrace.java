@@ -194,7 +194,7 @@ final class Tailrace extends Verb {
 
     /** Returns as much of a verb as the root command's help shows. */
     private static CommandSpec summary(Command verb) {
-        CommandSpec summary = CommandSpec.create().name(verb.name()).aliases(verb.aliases());
+        CommandSpec summary = CommandSpec.create().name(verb.name());
         summary.usageMessage().header(verb.header()).description(verb.description());
         return summary;
     }

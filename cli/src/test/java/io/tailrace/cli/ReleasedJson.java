@@ -60,7 +60,6 @@ final class ReleasedJson {
                 "commands count",
                 "commands names",
                 "commands list",
-                "commands held",
                 "commands paused",
                 "config show",
                 "routes lint")) {

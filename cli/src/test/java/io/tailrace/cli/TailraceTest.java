@@ -226,16 +226,11 @@ class TailraceTest {
                 .hasLineCount(2);
     }
 
-    @ParameterizedTest
-    @CsvSource({
-        "commands paused, commands held",
-        "subscriptions paused, subscriptions held",
-        "dlq list --channel events, dlq list --of events"
-    })
-    void acceptsOldNamesAsAliases(String current, String older) {
+    @Test
+    void acceptsOfForChannel() {
         CommandLine line = Tailrace.commandLine();
-        assertThat(line.parseArgs(older.split(" ")).asCommandLineList())
-                .isEqualTo(line.parseArgs(current.split(" ")).asCommandLineList());
+        assertThat(line.parseArgs("dlq", "list", "--of", "events").asCommandLineList())
+                .isEqualTo(line.parseArgs("dlq", "list", "--channel", "events").asCommandLineList());
     }
 
     @ParameterizedTest

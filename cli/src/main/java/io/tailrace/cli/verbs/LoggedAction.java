@@ -19,7 +19,7 @@ import picocli.CommandLine.ParseResult;
 public final class LoggedAction implements AutoCloseable {
 
     private static final Set<String> NOT_IN_TARGET =
-            Set.of("--config", "--output", "--full", "--by", "--why", "--note");
+            Set.of("--config", "--output", "--full", "--by", "--why");
 
     private final CommandSpec verb;
     private final TailraceConfig config;
@@ -67,7 +67,7 @@ public final class LoggedAction implements AutoCloseable {
                                 .flatMap(LoggedAction::words)
                                 .collect(Collectors.joining(" ")),
                         result.isEmpty() ? "nothing matched" : result,
-                        arguments.matchedOptionValue("--why", arguments.matchedOptionValue("--note", "")));
+                        arguments.matchedOptionValue("--why", ""));
     }
 
     private static Stream<String> words(ArgSpec argument) {

@@ -34,7 +34,6 @@ final class PauseVerbs {
 
     @Command(
             name = "paused",
-            aliases = "held",
             description = "List command names that are paused by an operator, a circuit breaker or a missing handler.",
             footer = {"  tailrace commands paused"})
     static final class ListPausedCommands extends Verb.OnOneSource {
@@ -97,7 +96,6 @@ final class PauseVerbs {
 
     @Command(
             name = "paused",
-            aliases = "held",
             description =
                     "List event names that are paused by an operator, a circuit breaker or a missing handler. * means all "
                             + "events of a subscription.",

@@ -132,7 +132,7 @@ public final class EngineVerbs extends Verb.Group {
         private @Nullable Instant since;
 
         @Option(
-                names = {"--why", "--note"},
+                names = "--why",
                 paramLabel = "<text>",
                 description = "The reason to record in the operations topic.")
         private String note = "";

@@ -76,7 +76,7 @@ class EngineVerbsTest {
         JsonNode dry = json(runVerb(config, "engine", "recover", "--from-table", "--dry-run", "-o", "json"));
         assertThat(dry.at("/events/lacking").asInt()).isEqualTo(1);
         assertThat(dry.at("/position").isNull()).isTrue();
-        CliResult recovered = runVerb(config, "engine", "recover", "--from-table", "--note", "a test");
+        CliResult recovered = runVerb(config, "engine", "recover", "--from-table", "--why", "a test");
         assertThat(recovered.exitCode()).isZero();
         assertThat(recovered.out())
                 .contains("published 1 event and 0 commands", "1 row without a record")

@@ -182,7 +182,7 @@ class SubscriptionPipelineTest {
         UUID last = app.inTransaction(connection -> publish(connection, "shop.order", "p", "{\"n\":4}"));
         awaitUntil("the new event is blocked", () -> rowMatches(last, "turn = 1"));
         assertThat(app.effectsOf("p")).isEmpty();
-        assertThat(pipeline.run("subscriptions held")).contains(BILLING, "shop.paid", "stocktaking");
+        assertThat(pipeline.run("subscriptions paused")).contains(BILLING, "shop.paid", "stocktaking");
 
         assertThat(pipeline.run("subscriptions resume " + BILLING + " shop.paid"))
                 .contains("resumed");

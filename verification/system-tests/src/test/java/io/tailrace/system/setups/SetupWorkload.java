@@ -132,7 +132,7 @@ final class SetupWorkload {
         runAsOperator("commands purge --older-than 1h");
         runAsOperator("commands pause sales.work --why test", "subscriptions pause billing --why test");
         write("paused", 3);
-        runAsOperator("commands held", "commands resume sales.work", "subscriptions resume billing");
+        runAsOperator("commands paused", "commands resume sales.work", "subscriptions resume billing");
 
         database.executeAs(
                 RightsPage.APPLICATION,

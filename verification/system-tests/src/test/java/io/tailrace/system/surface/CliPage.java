@@ -78,9 +78,6 @@ final class CliPage {
                 .append(name(verb))
                 .append("\n\n")
                 .append(paragraphs(description(verb)));
-        for (String alias : spec.aliases()) {
-            text.append("\n`%s` is another name for `%s`.\n".formatted(alias, spec.name()));
-        }
         if (spec.subcommands().isEmpty()) {
             Help help = new Help(spec, Help.defaultColorScheme(Help.Ansi.OFF));
             text.append(block(USAGE + help.synopsis(USAGE.length())))
