@@ -3,7 +3,7 @@
 version: 2
 updates:
   - package-ecosystem: maven
-    # The root brings its modules. verification/released-shop is none of them, and must stay as it was released.
+    # The root brings its modules.
     directories: [/, "/examples/*"]
     # These name older versions on purpose, and Dependabot would give a library the same version in every pom.
     exclude-paths:

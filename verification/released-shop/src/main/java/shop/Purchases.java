@@ -1,7 +1,0 @@
-package shop;
-
-import org.springframework.data.jpa.repository.JpaRepository;
-
-interface Purchases extends JpaRepository<Purchase, Long> {
-    long countByShipmentsNot(int shipments);
-}
