@@ -280,24 +280,4 @@ public final class SecretPaths {
     public boolean arePartOfThePayload() {
         return !payloadPaths.isEmpty();
     }
-
-    /** The released name of {@link #merge}. */
-    public SecretPaths and(SecretPaths other) {
-        return merge(other);
-    }
-
-    /** The released name of {@link #redact(Bytes, String)}. */
-    public Optional<Bytes> cut(Bytes payload, String contentType) {
-        return redact(payload, contentType);
-    }
-
-    /** The released name of {@link #redact(Headers)}. */
-    public Headers cut(Headers headers) {
-        return redact(headers);
-    }
-
-    /** The released name of {@link #redactHeaders}. */
-    public Optional<String> cutHeaders(String json) {
-        return redactHeaders(json);
-    }
 }
