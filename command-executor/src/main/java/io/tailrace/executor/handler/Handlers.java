@@ -111,11 +111,6 @@ public final class Handlers {
         return all;
     }
 
-    /** Returns whether an annotated method handles a command. */
-    public boolean hasCommandMethod() {
-        return commandHandlers().anyMatch(MethodHandler.class::isInstance);
-    }
-
     /** Returns whether a handler runs inside its row's transaction, as all but the external ones do. */
     public boolean hasHandlerInTransaction() {
         return !events().subscriptions().isEmpty()

@@ -30,19 +30,6 @@ public record Run(
         Optional<String> subscription)
         implements Named {
 
-    /** Creates the run of a command. */
-    public Run(
-            UUID id,
-            String name,
-            Optional<String> key,
-            int attempt,
-            Outcome outcome,
-            Optional<String> error,
-            Optional<Reason> reason,
-            Optional<Instant> againAt) {
-        this(id, name, key, attempt, outcome, error, reason, againAt, Optional.empty());
-    }
-
     /** How the run of a row ended. */
     public enum Outcome {
         /** The handler succeeded, and its writes are kept. */

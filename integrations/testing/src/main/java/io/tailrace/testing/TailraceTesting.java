@@ -64,7 +64,7 @@ public final class TailraceTesting {
     private final TestSchedules schedules;
     private final TestSubscriptions subscriptions;
     private final TestTransactions transactions;
-    private final @Nullable Boolean drainEvents;
+    private final boolean drainEvents;
     private final TestClock clock = new TestClock();
 
     private TailraceTesting(Builder builder) {
@@ -190,8 +190,8 @@ public final class TailraceTesting {
     }
 
     /**
-     * Handles due commands and events until none is left, including those that the handlers write. See {@link
-     * Builder#drainEvents} for when events are left out.
+     * Handles due commands and events until none is left, including those that the handlers write. {@link
+     * Builder#drainEvents} can leave the events out.
      *
      * <p>Commands run in order of due time, by the test clock. Each subscription then gets its events in insertion
      * order. A row that waits for a retry blocks later rows of its key.
@@ -204,7 +204,7 @@ public final class TailraceTesting {
      * @throws SQLException if the transaction is no longer usable
      */
     public Found<Run> drain() throws SQLException {
-        return drain(drainEvents == null ? DrainDefault.runsEvents(executor.handlers()) : drainEvents);
+        return drain(drainEvents);
     }
 
     private Found<Run> drain(boolean withEvents) throws SQLException {
@@ -357,7 +357,7 @@ public final class TailraceTesting {
         private OriginProvider origin = () -> Origin.NONE;
         private TailraceConfig config = DEFAULTS;
         private @Nullable Contracts contracts;
-        private @Nullable Boolean drainEvents;
+        private boolean drainEvents = true;
         private TestTransactions transactions = new TestTransactions() {};
 
         private Builder(Connection connection) {
@@ -406,10 +406,7 @@ public final class TailraceTesting {
             return this;
         }
 
-        /**
-         * Sets whether {@link TailraceTesting#drain()} runs event handlers. By default it does if any handler is an
-         * annotated method, or {@code tailrace-testing-postgres} is on the class path.
-         */
+        /** Sets whether {@link TailraceTesting#drain()} runs event handlers. By default it does. */
         public Builder drainEvents(boolean enabled) {
             this.drainEvents = enabled;
             return this;

@@ -37,7 +37,7 @@ class DrainDefaultTest {
     }
 
     @Test
-    void eventsRunOnlyWithMethodsOrTheOption(Stack stack) throws Exception {
+    void eventsRunUnlessTheOptionLeavesThemOut(Stack stack) throws Exception {
         try (Connection connection = stack.connect()) {
             SchemaUpdate.of(stack.namespace()).withoutSlot().run(connection);
             stack.execute(
@@ -45,10 +45,10 @@ class DrainDefaultTest {
                     "INSERT INTO tailrace.outbox (event_name, payload) VALUES ('sales.placed', '1')");
             connection.setAutoCommit(false);
 
-            assertThat(drain(connection, builder(connection))).containsExactly("remind");
             assertThat(drain(connection, builder(connection, new Stock()).drainEvents(false)))
                     .containsExactly("remind");
             for (var enabled : List.of(
+                    builder(connection),
                     builder(connection).drainEvents(true),
                     builder(connection, new Shipping()),
                     builder(connection, new Stock()))) {

@@ -59,7 +59,6 @@ class TestInboundTest {
         testing = TailraceTesting.builder(connection)
                 .config(CONFIG)
                 .handlers(handlers.build())
-                .drainEvents(true)
                 .build();
     }
 

@@ -34,9 +34,6 @@ final class TestSession implements OrmSession, TestTransactions {
     private static final boolean JPA_PRESENT =
             ClassUtils.isPresent("org.springframework.orm.jpa.EntityManagerHolder", TestSession.class.getClassLoader());
 
-    private static final boolean STARTER_PRESENT = ClassUtils.isPresent(
-            "io.tailrace.spring.test.database.TemporaryDatabase", TestSession.class.getClassLoader());
-
     private final DataSource dataSource;
     private final PlatformTransactionManager manager;
     private final @Nullable TenantHolder tenants;
@@ -175,10 +172,6 @@ final class TestSession implements OrmSession, TestTransactions {
 
     @Override
     public void beforeHandler() {
-        // A test written for version 0.2.0 may change the tenant within its transaction.
-        if (tenants == null && !STARTER_PRESENT) {
-            return;
-        }
         for (Object resource :
                 TransactionSynchronizationManager.getResourceMap().values()) {
             if (JPA_PRESENT && resource instanceof EntityManagerHolder entities) {
