@@ -96,15 +96,11 @@ final class ConnectorFile {
         return matching.isEmpty() ? all : matching;
     }
 
-    private static String text(Path file) throws IOException {
+    private static String text(Path file) {
         try {
             return TextFile.read(file);
         } catch (IOException e) {
-            if (!Files.isReadable(file) || Files.isDirectory(file)) {
-                throw new StartRefused("%s cannot be read: %s".formatted(file, TextFile.describeError(e)));
-            }
-            // The encoding in which Kafka Connect reads properties.
-            return Files.readString(file, StandardCharsets.ISO_8859_1);
+            throw new StartRefused("%s cannot be read: %s".formatted(file, TextFile.describeError(e)));
         }
     }
 

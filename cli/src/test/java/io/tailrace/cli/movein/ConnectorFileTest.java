@@ -115,9 +115,9 @@ class ConnectorFileTest {
     }
 
     @Test
-    void readsPropertiesInLatin1() throws IOException {
+    void refusesPropertiesInLatin1() throws IOException {
         Path file = Files.writeString(directory.resolve("c"), "# Aufträge\n" + PROPERTIES, StandardCharsets.ISO_8859_1);
-        assertThat(define(new ConnectorConfig(file, null)).changeTopic()).isEqualTo("shop.public.outbox");
+        assertThatThrownBy(() -> new ConnectorConfig(file, null)).hasMessageContaining("save the file as UTF-8");
     }
 
     @Test

@@ -55,23 +55,29 @@ class ConfigFilesTest {
                 .containsExactly("shop:@2/a", "shop:0123@1/b");
     }
 
-    @ParameterizedTest
-    @ValueSource(strings = {"UTF-8", "UTF-16LE", "UTF-16BE", "UTF-32LE", "UTF-32BE"})
-    void unicodeEncodingsAndLineEndsAreRead(String encoding) throws IOException {
-        Charset charset = Charset.forName(encoding);
-        Path secret = Files.writeString(directory.resolve("secret"), "\uFEFFs3cret\r\n", charset);
+    @Test
+    void byteOrderMarkAndLineEndsAreRead() throws IOException {
+        Path secret = Files.writeString(directory.resolve("secret"), "\uFEFFs3cret\r\n");
         String text = VALID_CONFIG + "  password: ${file:" + secret + "}\n";
         for (String saved : List.of(text, "\uFEFF" + text.replace("\n", "\r\n"), text.replace('\n', '\r'))) {
-            TailraceConfig config = ConfigFile.read(Files.writeString(file(), saved, charset));
+            TailraceConfig config = ConfigFile.read(Files.writeString(file(), saved));
             assertThat(config.source().database()).isEqualTo("café");
             assertThat(config.source().password().reveal()).isEqualTo("s3cret");
         }
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"ISO-8859-1", "UTF-16", "x-UTF-16LE-BOM", "UTF-16LE", "UTF-16BE", "UTF-32LE", "UTF-32BE"})
+    void otherEncodingsAreRefused(String encoding) throws IOException {
+        Files.writeString(file(), VALID_CONFIG, Charset.forName(encoding));
+        assertThatThrownBy(() -> ConfigFile.read(file())).hasMessageContaining("save the file as UTF-8");
+    }
+
     @Test
-    void rejectsUnsupportedEncodingWithLineNumber() throws IOException {
-        Files.writeString(file(), VALID_CONFIG, StandardCharsets.ISO_8859_1);
-        assertThatThrownBy(() -> ConfigFile.read(file())).hasMessageContainingAll("line 5", "save the file as UTF-8");
+    void secretInUtf16IsRefusedAlthoughItsBytesAreValidUtf8() throws IOException {
+        Path secret = Files.writeString(directory.resolve("secret"), "s3cret", StandardCharsets.UTF_16LE);
+        Files.writeString(file(), VALID_CONFIG + "  password: ${file:" + secret + "}\n");
+        assertThatThrownBy(() -> ConfigFile.read(file())).hasMessageContaining("save the file as UTF-8");
     }
 
     @ParameterizedTest

@@ -8,7 +8,7 @@ import java.nio.charset.CharacterCodingException;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 
-/** Reads a schema as editors and shells save it: in UTF-8 or UTF-16, with any line endings. */
+/** Reads a schema in UTF-8, with any line endings, and refuses any other encoding. */
 final class FileText {
 
     private static final String BYTE_ORDER_MARK = "\uFEFF";
@@ -22,13 +22,14 @@ final class FileText {
         }
         String text;
         try {
-            text = charsetOf(bytes.array())
+            text = StandardCharsets.UTF_8
                     .newDecoder()
                     .decode(ByteBuffer.wrap(bytes.array()))
                     .toString();
         } catch (CharacterCodingException e) {
             throw notText(file);
         }
+        // ASCII in UTF-16 or UTF-32 is valid UTF-8, with zeros between the characters.
         if (text.indexOf(0) >= 0) {
             throw notText(file);
         }
@@ -42,19 +43,7 @@ final class FileText {
                 .formatted(subject, Limits.SCHEMA_BYTES >> 20);
     }
 
-    /** A schema begins with a byte order mark or an ASCII character, whose other byte in UTF-16 is zero. */
-    private static Charset charsetOf(byte[] bytes) {
-        if (bytes.length < 2) {
-            return StandardCharsets.UTF_8;
-        }
-        if (bytes[0] == 0 || (bytes[0] == (byte) 0xFE && bytes[1] == (byte) 0xFF)) {
-            return StandardCharsets.UTF_16BE;
-        }
-        boolean isLittleEndian = bytes[1] == 0 || (bytes[0] == (byte) 0xFF && bytes[1] == (byte) 0xFE);
-        return isLittleEndian ? StandardCharsets.UTF_16LE : StandardCharsets.UTF_8;
-    }
-
     private static InvalidContractException notText(String file) {
-        return new InvalidContractException(file + ": the file is not text in UTF-8 or UTF-16; save it as UTF-8");
+        return new InvalidContractException(file + ": the file is not text in UTF-8; save it as UTF-8");
     }
 }

@@ -1,5 +1,7 @@
 package io.tailrace.formats;
 
+import org.junit.jupiter.params.provider.ValueSource;
+import java.util.List;
 import static io.tailrace.formats.TestContracts.FILE;
 import static io.tailrace.formats.TestContracts.check;
 import static io.tailrace.formats.TestContracts.load;
@@ -41,22 +43,27 @@ class ContractLoaderTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"UTF-8,true", "UTF-8,false", "UTF-16LE,true", "UTF-16LE,false", "UTF-16BE,true", "UTF-16BE,false"})
-    void readsWhatEditorsSave(String charset, boolean hasMark) throws InvalidContractException {
-        String text = (hasMark ? "\uFEFF" : "") + "{\r\n\"const\": \"é😀\"\r\n}\r\n";
-        Contract contract = new BundledFormats()
-                .load(Map.of(FILE, Bytes.of(text.getBytes(Charset.forName(charset)))))
-                .all()
-                .get(0);
-        assertThat(check(contract, "'é😀'")).isEmpty();
-        assertThat(check(contract, "'e'")).isNotEmpty();
+    @ValueSource(strings = {"\n", "\r\n", "\r"})
+    void readsWhatEditorsSave(String lineEnd) throws InvalidContractException {
+        String text = "{\n\"const\": \"é😀\"\n}\n".replace("\n", lineEnd);
+        for (String saved : List.of(text, "\uFEFF" + text)) {
+            Contract contract = new BundledFormats()
+                    .load(Map.of(FILE, Bytes.of(saved.getBytes(StandardCharsets.UTF_8))))
+                    .all()
+                    .get(0);
+            assertThat(check(contract, "'é😀'")).isEmpty();
+            assertThat(check(contract, "'e'")).isNotEmpty();
+            // Routers have stored this hash.
+            assertThat(contract.sourceHash()).isEqualTo("f640a2ffae83417ddcb02aef7908d4e9931b90ec91a410a0dec1562b04af70df");
+        }
     }
 
-    @Test
-    void refusesOtherEncodings() {
-        Bytes latin = Bytes.of("{\"const\": \"é\"}".getBytes(StandardCharsets.ISO_8859_1));
-        assertThatThrownBy(() -> new BundledFormats().load(Map.of(FILE, latin)))
-                .hasMessage(FILE + ": the file is not text in UTF-8 or UTF-16; save it as UTF-8");
+    @ParameterizedTest
+    @CsvSource({"ISO-8859-1,é", "UTF-16,e", "x-UTF-16LE-BOM,e", "UTF-16LE,e", "UTF-16BE,e", "UTF-32LE,e"})
+    void refusesOtherEncodings(String charset, String value) {
+        Bytes saved = Bytes.of("{\"const\": \"%s\"}".formatted(value).getBytes(Charset.forName(charset)));
+        assertThatThrownBy(() -> new BundledFormats().load(Map.of(FILE, saved)))
+                .hasMessage(FILE + ": the file is not text in UTF-8; save it as UTF-8");
     }
 
     @ParameterizedTest

@@ -84,7 +84,7 @@ public final class ConfigReference {
                 - Values are read by the type of their setting, so the password `0123` stays as written.
                 - Quote a value that starts with punctuation, has a colon before a space, or has `#` after a space.
                 - YAML anchors and merge keys work. Top-level entries that start with `x-` are ignored, so you can define anchors there.
-                - Duplicate YAML keys, tags and a second document are errors. The file may be in UTF-8, UTF-16 or UTF-32.
+                - Duplicate YAML keys, tags and a second document are errors. The file must be in UTF-8.
                 - In a payload that is written as YAML, unquoted JSON numbers, `true`, `false` and `null` keep their
                   type. Every other value is a string, including `no`, `0123` and a placeholder.
 
