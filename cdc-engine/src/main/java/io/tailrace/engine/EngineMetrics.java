@@ -14,7 +14,6 @@ import io.tailrace.engine.source.SlotStats;
 import io.tailrace.kafka.history.Activity;
 import java.time.Duration;
 import java.util.EnumMap;
-import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
@@ -62,8 +61,8 @@ public final class EngineMetrics {
         rows = counter("rows", "Rows and control messages committed to the raw topics");
         batches = counter("batches", "Batches processed, including those with nothing to write to Kafka");
         restarts = counter("restarts", "Restarts of the stream after a failure");
-        skipped = counter(
-                "skipped.at.start", "Rows skipped after a restart because they were already in the raw topics");
+        skipped =
+                counter("skipped.at.start", "Rows skipped after a restart because they were already in the raw topics");
         omitted = counter(
                 "payloads.omitted",
                 "Rows too large for Kafka, which were sent without their payload and become dead letters");
@@ -201,17 +200,17 @@ public final class EngineMetrics {
 
     private Counter counter(String name, String description) {
         return Counter.builder(PREFIX + name)
-                        .description(description)
-                        .tags(tags)
-                        .register(registry);
+                .description(description)
+                .tags(tags)
+                .register(registry);
     }
 
     private void gauge(String name, @Nullable String unit, String description, ToDoubleFunction<EngineMetrics> value) {
         Gauge.builder(PREFIX + name, this, value)
-                    .description(description)
-                    .baseUnit(unit)
-                    .tags(tags)
-                    .register(registry);
+                .description(description)
+                .baseUnit(unit)
+                .tags(tags)
+                .register(registry);
     }
 
     private void slotGauge(String name, @Nullable String unit, String description, ToDoubleFunction<SlotStats> value) {

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tailrace.contract.Health;
+import io.tailrace.contract.config.DeadLetterPolicy;
 import io.tailrace.contract.config.EngineConfig;
 import io.tailrace.contract.config.ExecutorConfig;
 import io.tailrace.contract.config.HttpConfig;
@@ -21,6 +22,7 @@ import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.OutboxMode;
 import io.tailrace.contract.retry.RetryPolicy;
+import io.tailrace.contract.route.OnDeadLetter;
 import io.tailrace.engine.publish.BatchListener;
 import io.tailrace.schema.Ownership;
 import io.tailrace.schema.Schema;
@@ -137,14 +139,21 @@ final class EngineFixture implements AutoCloseable {
                         Duration.ofMillis(20),
                         1,
                         Path.of("unused"),
-                        "unused"),
+                        "unused",
+                        false,
+                        false),
                 new ExecutorConfig(
                         1,
                         RetryPolicy.COMMANDS,
                         Map.of(),
                         Duration.ofSeconds(60),
                         ExecutorConfig.MissingHandler.DEAD,
-                        Duration.ofSeconds(5)),
+                        Duration.ofSeconds(5),
+                        Map.of(),
+                        ExecutorConfig.EXTERNAL_LEASE,
+                        Map.of(),
+                        DeadLetterPolicy.of(OnDeadLetter.AUTO),
+                        Duration.ZERO),
                 new HttpConfig(false, "127.0.0.1", 0));
     }
 

@@ -87,15 +87,7 @@ class OutageTest {
                 Secret.of(""),
                 "disable",
                 TableNames.DEFAULT);
-        TailraceConfig config = new TailraceConfig(
-                defaults.namespace(),
-                source,
-                defaults.kafka(),
-                defaults.topics(),
-                defaults.engine(),
-                defaults.router(),
-                defaults.executor(),
-                defaults.http());
+        TailraceConfig config = defaults.of(source);
         try (EngineFixture fixture = new EngineFixture(stack, config).started()) {
             stack.execute("INSERT INTO tailrace.outbox (event_name) VALUES ('a.b')");
             stack.reader().awaitCount(1, EngineFixture.TIMEOUT, fixture.topics.rawEvents());

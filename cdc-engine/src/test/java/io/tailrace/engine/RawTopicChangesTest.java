@@ -42,7 +42,7 @@ class RawTopicChangesTest {
         EngineFixture.migrate(stack);
         int limit = 64 << 10;
         TailraceConfig config =
-                EngineFixture.config(stack).with(new TopicsConfig(3, 1, 1, true, limit, Duration.ofDays(14)));
+                EngineFixture.config(stack).with(new TopicsConfig(3, 1, 1, true, limit, Duration.ofDays(14), true));
         CompressionRatioEstimator.setEstimation(config.topicNames().rawEvents(), CompressionType.LZ4, 0.01f);
         Random random = new Random(1);
         List<Integer> sizes = new ArrayList<>(Collections.nCopies(30, 20_000));

@@ -209,18 +209,11 @@ class RefusalTest {
                 topics.minInsyncReplicas(),
                 false,
                 topics.maxMessageBytes(),
-                topics.rawRetention());
+                topics.rawRetention(),
+                true);
         assertRefused(
                 stack,
-                new TailraceConfig(
-                        config.namespace(),
-                        config.source(),
-                        config.kafka(),
-                        withoutAutoCreate,
-                        config.engine(),
-                        config.router(),
-                        config.executor(),
-                        config.http()),
+                config.with(withoutAutoCreate),
                 "raw.events is missing and topics.auto-create is off. Create it with: kafka-topics.sh",
                 "positions is missing");
         stack.createTopic("raw.events", 2, Map.of("retention.ms", "60000"));
@@ -311,22 +304,14 @@ class RefusalTest {
         TailraceConfig config = EngineFixture.config(
                 stack.namespace(), stack.database(), stack.postgres().port(), stack.bootstrapServers());
         SourceConfig source = config.source();
-        return new TailraceConfig(
-                config.namespace(),
-                new SourceConfig(
-                        source.host(),
-                        source.port(),
-                        source.database(),
-                        user,
-                        source.password(),
-                        source.sslMode(),
-                        source.tables()),
-                config.kafka(),
-                config.topics(),
-                config.engine(),
-                config.router(),
-                config.executor(),
-                config.http());
+        return config.of(new SourceConfig(
+                source.host(),
+                source.port(),
+                source.database(),
+                user,
+                source.password(),
+                source.sslMode(),
+                source.tables()));
     }
 
     private static String dropSlot(Stack stack) {

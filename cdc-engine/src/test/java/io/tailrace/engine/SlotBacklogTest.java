@@ -228,14 +228,6 @@ class SlotBacklogTest {
 
     private static TailraceConfig config(Stack stack, int partitions, int maxMessageBytes) {
         TailraceConfig defaults = EngineFixture.config(stack);
-        return new TailraceConfig(
-                defaults.namespace(),
-                defaults.source(),
-                defaults.kafka(),
-                new TopicsConfig(partitions, 1, 1, true, maxMessageBytes, Duration.ofDays(14)),
-                defaults.engine(),
-                defaults.router(),
-                defaults.executor(),
-                defaults.http());
+        return defaults.with(new TopicsConfig(partitions, 1, 1, true, maxMessageBytes, Duration.ofDays(14), true));
     }
 }

@@ -24,15 +24,7 @@ class SmallTopicTest {
     void everyMessageThatEmitAcceptsArrivesWithItsPayload(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
         TailraceConfig defaults = EngineFixture.config(stack);
-        TailraceConfig small = new TailraceConfig(
-                defaults.namespace(),
-                defaults.source(),
-                defaults.kafka(),
-                new TopicsConfig(3, 1, 1, true, 64 << 10, Duration.ofDays(14)),
-                defaults.engine(),
-                defaults.router(),
-                defaults.executor(),
-                defaults.http());
+        TailraceConfig small = defaults.with(new TopicsConfig(3, 1, 1, true, 64 << 10, Duration.ofDays(14), true));
         try (EngineFixture fixture = new EngineFixture(stack, small).started()) {
             fixture.awaitState(Health.State.READY);
             stack.execute(EMIT.formatted(62_000) + " FROM generate_series(1, 20)");

@@ -117,16 +117,17 @@ final class SubscriptionSource implements ChannelWorkers.RowSource {
     /** Returns the configuration of a subscription's workers. */
     static TailraceConfig configOf(TailraceConfig config, SubscriptionConfig subscription) {
         return config.with(new ExecutorConfig(
-                        subscription.workers(),
-                        subscription.retry(),
-                        Map.of(),
-                        config.executor().handlerTimeout(),
-                        subscription.missing().onMissingHandler(),
-                        config.executor().stopTimeout(),
-                        subscription.missing().switchedOff())
-                .with(config.executor().externalLease(), Map.of())
-                .with(DeadLetterPolicy.of(subscription.onDeadLetter()))
-                .withMissingHandlerTimeout(subscription.missing().timeout()));
+                subscription.workers(),
+                subscription.retry(),
+                Map.of(),
+                config.executor().handlerTimeout(),
+                subscription.missing().onMissingHandler(),
+                config.executor().stopTimeout(),
+                subscription.missing().switchedOff(),
+                config.executor().externalLease(),
+                Map.of(),
+                DeadLetterPolicy.of(subscription.onDeadLetter()),
+                subscription.missing().timeout()));
     }
 
     @Override

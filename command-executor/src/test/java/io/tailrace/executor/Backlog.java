@@ -60,13 +60,8 @@ final class Backlog implements AutoCloseable {
 
     static final String SUBSCRIPTION = "billing";
 
-    private static final ExecutorConfig ONE_PATIENT_WORKER = new ExecutorConfig(
-            1,
-            ExecutorTestConfigs.FAST_RETRY,
-            Map.of(),
-            Duration.ofMinutes(4),
-            ExecutorConfig.MissingHandler.DEAD,
-            Duration.ofSeconds(5));
+    private static final ExecutorConfig ONE_PATIENT_WORKER = ExecutorTestConfigs.settings(
+            1, Duration.ofMinutes(4), ExecutorConfig.MissingHandler.DEAD, Duration.ofSeconds(5));
 
     private static final String ADD_COLUMNS =
             "ALTER TABLE effect ADD xid xid8 DEFAULT pg_current_xact_id(), ADD origin text, ADD thread text, ADD session text";

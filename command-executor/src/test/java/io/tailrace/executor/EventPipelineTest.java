@@ -359,7 +359,7 @@ class EventPipelineTest {
     void eventWithMissingOrDisabledHandlerWaitsForCapableExecutor(Stack stack) throws Exception {
         try (SubscriptionFixture billing = new SubscriptionFixture(stack)) {
             CommandExecutor old = billing.executor(
-                    new MissingConfig(MissingHandler.WAIT, Map.of("shop.closed", "the port is closed")),
+                    new MissingConfig(MissingHandler.WAIT, Map.of("shop.closed", "the port is closed"), Duration.ZERO),
                     Handlers.builder().add(billing.handler("shop.closed")));
             UUID missing = billing.send("shop.new", Map.of());
             UUID disabled = billing.send("shop.closed", Map.of());

@@ -275,13 +275,8 @@ class ExecutorOutageTest {
 
     @Test
     void shutdownFinishesOrRollsBackRowsWithoutUsingAttempts(Stack stack) throws Exception {
-        ExecutorConfig config = new ExecutorConfig(
-                4,
-                ExecutorTestConfigs.FAST_RETRY,
-                Map.of(),
-                Duration.ofSeconds(60),
-                MissingHandler.DEAD,
-                Duration.ofMillis(300));
+        ExecutorConfig config =
+                ExecutorTestConfigs.settings(4, Duration.ofSeconds(60), MissingHandler.DEAD, Duration.ofMillis(300));
         try (ExecutorFixture shop = ExecutorFixture.open(stack, config)) {
             CountDownLatch inHandlers = new CountDownLatch(3);
             CountDownLatch never = new CountDownLatch(1);
@@ -331,13 +326,8 @@ class ExecutorOutageTest {
 
     @Test
     void missingHandlerUsesNoAttemptWithWaitPolicy(Stack stack) throws Exception {
-        ExecutorConfig config = new ExecutorConfig(
-                4,
-                ExecutorTestConfigs.FAST_RETRY,
-                Map.of(),
-                Duration.ofSeconds(10),
-                MissingHandler.WAIT,
-                Duration.ofSeconds(1));
+        ExecutorConfig config =
+                ExecutorTestConfigs.settings(4, Duration.ofSeconds(10), MissingHandler.WAIT, Duration.ofSeconds(1));
         try (ExecutorFixture shop = ExecutorFixture.open(stack, config)) {
             shop.executor();
             UUID id = shop.sendDue("ship", "o-1");

@@ -1,5 +1,6 @@
 package io.tailrace.executor;
 
+import io.tailrace.contract.config.DeadLetterPolicy;
 import io.tailrace.contract.config.EngineConfig;
 import io.tailrace.contract.config.ExecutorConfig;
 import io.tailrace.contract.config.ExecutorConfig.MissingHandler;
@@ -14,6 +15,7 @@ import io.tailrace.contract.config.TopicsConfig;
 import io.tailrace.contract.name.Namespace;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.retry.RetryPolicy;
+import io.tailrace.contract.route.OnDeadLetter;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -27,12 +29,11 @@ public final class ExecutorTestConfigs {
     private ExecutorTestConfigs() {}
 
     public static ExecutorConfig executor(int workers) {
-        return new ExecutorConfig(
-                workers, FAST_RETRY, Map.of(), Duration.ofSeconds(10), MissingHandler.DEAD, Duration.ofSeconds(5));
+        return settings(workers, Duration.ofSeconds(10), MissingHandler.DEAD, Duration.ofSeconds(5));
     }
 
     static ExecutorConfig withTimeout(Duration handlerTimeout) {
-        return new ExecutorConfig(4, FAST_RETRY, Map.of(), handlerTimeout, MissingHandler.DEAD, Duration.ofSeconds(5));
+        return settings(4, handlerTimeout, MissingHandler.DEAD, Duration.ofSeconds(5));
     }
 
     public static TailraceConfig of(
@@ -45,15 +46,33 @@ public final class ExecutorTestConfigs {
                 new KafkaConfig(kafka, Map.of("session.timeout.ms", "3000", "heartbeat.interval.ms", "500")),
                 new TopicsConfig(2, 1, 1, true, 1 << 20, Duration.ofDays(14), false),
                 new EngineConfig(
-                        Duration.ofMillis(10), 100, 1000, 1 << 24, Duration.ofSeconds(5), Duration.ofSeconds(5)),
+                        Duration.ofMillis(10), 100, 1000, 1 << 24, Duration.ofSeconds(5), Duration.ofSeconds(5), false),
                 new RouterConfig(
                         new RoutesConfig(RoutesConfig.Default.CONTEXT, List.of()),
                         RetryPolicy.EVENTS,
                         Duration.ofMillis(20),
                         1,
                         Path.of("target", "state"),
-                        "test"),
+                        "test",
+                        false,
+                        false),
                 executor,
                 new HttpConfig(false, "127.0.0.1", 0));
+    }
+
+    /** Returns settings with fast retries, in which the treatment of a missing handler applies at once. */
+    static ExecutorConfig settings(int workers, Duration handlerTimeout, MissingHandler missing, Duration stopTimeout) {
+        return new ExecutorConfig(
+                workers,
+                FAST_RETRY,
+                Map.of(),
+                handlerTimeout,
+                missing,
+                stopTimeout,
+                Map.of(),
+                ExecutorConfig.EXTERNAL_LEASE,
+                Map.of(),
+                DeadLetterPolicy.of(OnDeadLetter.AUTO),
+                Duration.ZERO);
     }
 }

@@ -253,13 +253,8 @@ class ExternalHandlerTest {
 
     @Test
     void shutdownReleasesLeaseWithoutUsingAttempt(Stack stack) throws Exception {
-        ExecutorConfig config = new ExecutorConfig(
-                        4,
-                        ExecutorTestConfigs.FAST_RETRY,
-                        Map.of(),
-                        Duration.ofSeconds(60),
-                        MissingHandler.DEAD,
-                        Duration.ofMillis(300))
+        ExecutorConfig config = ExecutorTestConfigs.settings(
+                        4, Duration.ofSeconds(60), MissingHandler.DEAD, Duration.ofMillis(300))
                 .with(Duration.ofMinutes(5), Map.of());
         try (ExecutorFixture shop = ExecutorFixture.open(stack, config)) {
             CountDownLatch running = new CountDownLatch(1);

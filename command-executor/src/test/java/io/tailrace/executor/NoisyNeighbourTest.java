@@ -68,13 +68,8 @@ class NoisyNeighbourTest {
     @Test
     void busySubscriptionLeavesConnectionsForCommands(Stack stack) throws Exception {
         int workers = 8;
-        ExecutorConfig oneWorker = new ExecutorConfig(
-                1,
-                ExecutorTestConfigs.FAST_RETRY,
-                Map.of(),
-                Duration.ofMinutes(2),
-                ExecutorConfig.MissingHandler.DEAD,
-                Duration.ofSeconds(5));
+        ExecutorConfig oneWorker = ExecutorTestConfigs.settings(
+                1, Duration.ofMinutes(2), ExecutorConfig.MissingHandler.DEAD, Duration.ofSeconds(5));
         try (ExecutorFixture shop = ExecutorFixture.open(stack, oneWorker)) {
             String topic = shop.createStream();
             CountDownLatch allBusy = new CountDownLatch(workers);

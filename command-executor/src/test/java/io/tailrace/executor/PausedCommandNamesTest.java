@@ -3,10 +3,12 @@ package io.tailrace.executor;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.tailrace.contract.config.DeadLetterPolicy;
 import io.tailrace.contract.config.ExecutorConfig;
 import io.tailrace.contract.config.ExecutorConfig.MissingHandler;
 import io.tailrace.contract.config.Secret;
 import io.tailrace.contract.config.WebhookConfig;
+import io.tailrace.contract.route.OnDeadLetter;
 import io.tailrace.executor.handler.CommandContext;
 import io.tailrace.executor.handler.CommandHandler;
 import io.tailrace.executor.handler.Handlers;
@@ -456,6 +458,10 @@ class PausedCommandNamesTest {
                 Duration.ofSeconds(10),
                 missing,
                 Duration.ofSeconds(5),
-                switchedOff);
+                switchedOff,
+                ExecutorConfig.EXTERNAL_LEASE,
+                Map.of(),
+                DeadLetterPolicy.of(OnDeadLetter.AUTO),
+                Duration.ZERO);
     }
 }

@@ -54,21 +54,7 @@ class RowSecurityTest {
     private static TailraceConfig as(String role, ExecutorFixture shop) {
         TailraceConfig config = shop.config;
         SourceConfig source = config.source();
-        return new TailraceConfig(
-                config.namespace(),
-                new SourceConfig(
-                        source.host(),
-                        source.port(),
-                        source.database(),
-                        role,
-                        Secret.of(""),
-                        "disable",
-                        TableNames.DEFAULT),
-                config.kafka(),
-                config.topics(),
-                config.engine(),
-                config.router(),
-                config.executor(),
-                config.http());
+        return config.of(new SourceConfig(
+                source.host(), source.port(), source.database(), role, Secret.of(""), "disable", TableNames.DEFAULT));
     }
 }

@@ -430,13 +430,8 @@ class WebhookTest {
     }
 
     private static ExecutorConfig executor(WebhookConfig hook) {
-        return new ExecutorConfig(
-                        4,
-                        ExecutorTestConfigs.FAST_RETRY,
-                        Map.of(),
-                        Duration.ofSeconds(10),
-                        ExecutorConfig.MissingHandler.DEAD,
-                        Duration.ofMillis(300))
+        return ExecutorTestConfigs.settings(
+                        4, Duration.ofSeconds(10), ExecutorConfig.MissingHandler.DEAD, Duration.ofMillis(300))
                 .with(Duration.ofMinutes(1), Map.of(NAME, hook));
     }
 

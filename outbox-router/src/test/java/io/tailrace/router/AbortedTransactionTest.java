@@ -163,7 +163,7 @@ class AbortedTransactionTest {
         Path directory = state.resolve(id);
         TailraceConfig config = RouterTestConfigs.of(
                         stack.namespace(), stack.bootstrapServers(), PARTITIONS, routes, TestRouters.RETRY, directory)
-                .with(new RouterConfig(routes, TestRouters.RETRY, commitInterval, 1, directory, id))
+                .with(new RouterConfig(routes, TestRouters.RETRY, commitInterval, 1, directory, id, false, false))
                 .with(new KafkaConfig(
                         stack.bootstrapServers(),
                         Map.of(

@@ -192,7 +192,14 @@ class RouterFaultsTest {
 
     private static RouterConfig routerConfig(RouterConfig router, Path directory, String instance) {
         return new RouterConfig(
-                router.routes(), router.retry(), router.commitInterval(), router.threads(), directory, instance);
+                router.routes(),
+                router.retry(),
+                router.commitInterval(),
+                router.threads(),
+                directory,
+                instance,
+                false,
+                false);
     }
 
     private static void awaitReady(OutboxRouter router) {

@@ -102,8 +102,7 @@ class RouterOutageTest {
         stack.forbidWrites(deadLetters);
         awaitHealthDetail(deadLetters + " is FORBIDDEN");
         assertThat(topicDown(deadLetters, "forbidden")).isTrue();
-        assertThat(registry.get("tailrace.router.suspended").gauge().value())
-                .isEqualTo(1);
+        assertThat(registry.get("tailrace.router.suspended").gauge().value()).isEqualTo(1);
         write("to.good");
         writePoison();
         outlastRetryBudget();

@@ -87,7 +87,8 @@ class StandbyPauseTest {
         TailraceConfig config =
                 TestRouters.config(stack.namespace(), stack.bootstrapServers(), directory, TestRouters.RETRY, true);
         RouterConfig shared = config.router();
-        RouterConfig own = new RouterConfig(shared.routes(), shared.retry(), shared.commitInterval(), 1, directory, id);
+        RouterConfig own = new RouterConfig(
+                shared.routes(), shared.retry(), shared.commitInterval(), 1, directory, id, false, false);
         OutboxRouter router = new OutboxRouter(config.with(own), new SimpleMeterRegistry(), Clock.systemUTC());
         router.start();
         return router;

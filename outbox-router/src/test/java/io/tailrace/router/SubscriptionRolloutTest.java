@@ -78,23 +78,15 @@ class SubscriptionRolloutTest {
                 router.commitInterval(),
                 router.threads(),
                 state.resolve(instance),
-                instance);
-        TailraceConfig fullConfig = new TailraceConfig(
-                config.namespace(),
-                config.sources(),
-                new KafkaConfig(
-                        stack.bootstrapServers(), Map.of("session.timeout.ms", "6000", "heartbeat.interval.ms", "500")),
-                config.topics(),
-                config.outbox(),
-                config.engine(),
-                instanceConfig,
-                config.executor(),
-                subscriptions.stream()
+                instance,
+                false,
+                false);
+        TailraceConfig fullConfig = config.with(new KafkaConfig(
+                        stack.bootstrapServers(), Map.of("session.timeout.ms", "6000", "heartbeat.interval.ms", "500")))
+                .with(instanceConfig)
+                .subscribing(subscriptions.stream()
                         .map(name -> new SubscriptionConfig(name, List.of("sales.*")))
-                        .toList(),
-                config.redact(),
-                config.retention(),
-                config.http());
+                        .toList());
         return new OutboxRouter(fullConfig, new SimpleMeterRegistry(), Clock.systemUTC());
     }
 

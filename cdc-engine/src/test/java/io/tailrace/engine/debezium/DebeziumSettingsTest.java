@@ -17,7 +17,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class DebeziumSettingsTest {
 
     private static final EngineConfig ENGINE = new EngineConfig(
-            Duration.ofMillis(10), 4_096, 16_384, 64L << 20, Duration.ofSeconds(1), Duration.ofSeconds(5));
+            Duration.ofMillis(10), 4_096, 16_384, 64L << 20, Duration.ofSeconds(1), Duration.ofSeconds(5), false);
 
     @ParameterizedTest
     @CsvSource({"::1, shop, source.host", "'a,b', shop, source.host", "db.example, shop+eu, source.database"})

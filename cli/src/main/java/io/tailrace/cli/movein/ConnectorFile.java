@@ -5,8 +5,6 @@ import io.tailrace.runtime.config.TextFile;
 import io.tailrace.runtime.config.YamlTree;
 import java.io.IOException;
 import java.io.StringReader;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.LinkedHashSet;
 import java.util.List;

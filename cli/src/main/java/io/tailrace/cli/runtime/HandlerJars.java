@@ -137,7 +137,8 @@ public record HandlerJars(Handlers handlers, List<String> warnings) {
                 executor.switchedOff(),
                 executor.externalLease(),
                 executor.webhooks(),
-                executor.onDeadLetter()));
+                executor.onDeadLetter(),
+                executor.missingHandlerTimeout()));
     }
 
     private static List<String> inspect(List<Path> entries, HandlerJarScanner inspection) {

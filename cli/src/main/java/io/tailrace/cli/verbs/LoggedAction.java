@@ -18,8 +18,7 @@ import picocli.CommandLine.ParseResult;
  */
 public final class LoggedAction implements AutoCloseable {
 
-    private static final Set<String> NOT_IN_TARGET =
-            Set.of("--config", "--output", "--full", "--by", "--why");
+    private static final Set<String> NOT_IN_TARGET = Set.of("--config", "--output", "--full", "--by", "--why");
 
     private final CommandSpec verb;
     private final TailraceConfig config;

@@ -271,10 +271,10 @@ public final class ExecutorMetrics extends HandlerMetrics {
 
     private void gauge(String name, String description, Supplier<Number> value, @Nullable String unit, String... tags) {
         Gauge.builder(PREFIX + name, value)
-                    .description(description)
-                    .baseUnit(unit)
-                    .tags(commonTags.and(tags))
-                    .register(registry);
+                .description(description)
+                .baseUnit(unit)
+                .tags(commonTags.and(tags))
+                .register(registry);
     }
 
     /** Removes the gauges of an executor that is being replaced, which would keep reporting its last values. */

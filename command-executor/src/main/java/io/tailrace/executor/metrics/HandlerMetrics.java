@@ -69,7 +69,10 @@ public class HandlerMetrics {
     }
 
     final void count(String name, int amount, String... tags) {
-        Counter.builder(PREFIX + name).tags(commonTags.and(tags)).register(registry).increment(amount);
+        Counter.builder(PREFIX + name)
+                .tags(commonTags.and(tags))
+                .register(registry)
+                .increment(amount);
     }
 
     static String tagValue(Enum<?> value) {

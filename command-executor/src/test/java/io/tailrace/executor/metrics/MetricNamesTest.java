@@ -2,8 +2,6 @@ package io.tailrace.executor.metrics;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.micrometer.core.instrument.MockClock;
-import io.micrometer.core.instrument.simple.SimpleConfig;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tailrace.contract.record.RecordKind;
 import io.tailrace.executor.endpoint.Endpoints;
@@ -12,7 +10,6 @@ import io.tailrace.executor.metrics.ExecutorMetrics.Outcome;
 import io.tailrace.testkit.MetricsReference;
 import java.net.URI;
 import java.time.Duration;
-import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
 import org.junit.jupiter.api.Test;

@@ -5,7 +5,6 @@ import io.tailrace.contract.record.Bytes;
 import io.tailrace.formats.schema.Limits;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
-import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 
 /** Reads a schema in UTF-8, with any line endings, and refuses any other encoding. */

@@ -1,7 +1,5 @@
 package io.tailrace.formats;
 
-import org.junit.jupiter.params.provider.ValueSource;
-import java.util.List;
 import static io.tailrace.formats.TestContracts.FILE;
 import static io.tailrace.formats.TestContracts.check;
 import static io.tailrace.formats.TestContracts.load;
@@ -15,12 +13,14 @@ import io.tailrace.contract.record.Bytes;
 import io.tailrace.formats.schema.Limits;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Loads directories as people keep them. */
 class ContractLoaderTest {
@@ -54,7 +54,8 @@ class ContractLoaderTest {
             assertThat(check(contract, "'é😀'")).isEmpty();
             assertThat(check(contract, "'e'")).isNotEmpty();
             // Routers have stored this hash.
-            assertThat(contract.sourceHash()).isEqualTo("f640a2ffae83417ddcb02aef7908d4e9931b90ec91a410a0dec1562b04af70df");
+            assertThat(contract.sourceHash())
+                    .isEqualTo("f640a2ffae83417ddcb02aef7908d4e9931b90ec91a410a0dec1562b04af70df");
         }
     }
 

@@ -35,14 +35,17 @@ final class TestSubscriptions {
         return subscription == null
                 ? executor
                 : new ExecutorConfig(
-                                1,
-                                subscription.retry(),
-                                Map.of(),
-                                executor.handlerTimeout(),
-                                executor.onMissingHandler(),
-                                executor.stopTimeout())
-                        .with(DeadLetterPolicy.of(subscription.onDeadLetter()))
-                        .withMissingHandlerTimeout(subscription.missing().timeout());
+                        1,
+                        subscription.retry(),
+                        Map.of(),
+                        executor.handlerTimeout(),
+                        executor.onMissingHandler(),
+                        executor.stopTimeout(),
+                        Map.of(),
+                        ExecutorConfig.EXTERNAL_LEASE,
+                        Map.of(),
+                        DeadLetterPolicy.of(subscription.onDeadLetter()),
+                        subscription.missing().timeout());
     }
 
     List<Rows.Due> findDue(Connection connection, Rows rows, Instant now) throws SQLException {

@@ -174,8 +174,7 @@ public final class UpkeepMetrics {
     }
 
     void recordPurged(String table, long rows) {
-        counter("purged.rows", "Deleted rows", tags.and("table", table))
-                .increment((double) rows);
+        counter("purged.rows", "Deleted rows", tags.and("table", table)).increment((double) rows);
     }
 
     void recordPurgeBlocked(boolean isBlocked) {
@@ -230,17 +229,17 @@ public final class UpkeepMetrics {
 
     private Counter counter(String name, String description, Tags allTags) {
         return Counter.builder(PREFIX + name)
-                        .description(description)
-                        .tags(allTags)
-                        .register(registry);
+                .description(description)
+                .tags(allTags)
+                .register(registry);
     }
 
     private void gauge(String name, String description, @Nullable String unit, DoubleSupplier value) {
         Gauge.builder(PREFIX + name, value::getAsDouble)
-                    .description(description)
-                    .baseUnit(unit)
-                    .tags(tags)
-                    .strongReference(true)
-                    .register(registry);
+                .description(description)
+                .baseUnit(unit)
+                .tags(tags)
+                .strongReference(true)
+                .register(registry);
     }
 }

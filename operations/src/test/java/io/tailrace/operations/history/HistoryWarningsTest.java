@@ -43,7 +43,7 @@ class HistoryWarningsTest {
     void namesEachMissingThingOnceAndThenCatchesUp(Stack stack) {
         TailraceConfig config = DeadLetterFixture.config(
                         stack.namespace(), stack.bootstrapServers(), "127.0.0.1", 1, "shop")
-                .with(new TopicsConfig(1, 1, 1, false, 1 << 20, Duration.ofDays(14)));
+                .with(new TopicsConfig(1, 1, 1, false, 1 << 20, Duration.ofDays(14), true));
         String topic = config.topicNames().history();
         Part part = new ReadyPart(Reporter.EXECUTOR, Health.ready());
         HistoryRecorder recorder = new HistoryRecorder(config, part);

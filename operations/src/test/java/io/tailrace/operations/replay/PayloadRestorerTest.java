@@ -309,19 +309,12 @@ class PayloadRestorerTest {
                         topics.minInsyncReplicas(),
                         topics.autoCreate(),
                         maxMessageBytes,
-                        topics.rawRetention()));
+                        topics.rawRetention(),
+                        true));
     }
 
     private TailraceConfig with(SourceConfig source, TopicsConfig topics) {
-        return new TailraceConfig(
-                config.namespace(),
-                source,
-                config.kafka(),
-                topics,
-                config.engine(),
-                config.router(),
-                config.executor(),
-                config.http());
+        return config.of(source).with(topics);
     }
 
     private void raiseTopicLimits(int bytes) throws Exception {

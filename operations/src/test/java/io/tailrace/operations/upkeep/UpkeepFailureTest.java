@@ -45,7 +45,8 @@ class UpkeepFailureTest {
 
         runUntilSecondFailure(config, InstantSource.system());
 
-        assertThat(registry.get("tailrace.upkeep.dispatched.rows").counter().count()).isPositive();
+        assertThat(registry.get("tailrace.upkeep.dispatched.rows").counter().count())
+                .isPositive();
     }
 
     @Tag("long")

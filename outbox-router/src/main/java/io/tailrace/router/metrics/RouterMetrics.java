@@ -108,8 +108,8 @@ public final class RouterMetrics {
         }
         dispatchCounter(Topics.COMMANDS);
         Gauge.builder(PREFIX + "suspended", intakeStopped, Number::doubleValue)
-                    .description("1 while an outage suspends the consumption of all rows")
-                    .register(registry);
+                .description("1 while an outage suspends the consumption of all rows")
+                .register(registry);
         this.topicDown = MultiGauge.builder(PREFIX + "topic.down")
                 .description("1 for each topic that cannot be written: a destination, or one of Tailrace's own")
                 .register(registry);
@@ -281,10 +281,10 @@ public final class RouterMetrics {
         return counters.computeIfAbsent(
                 "dead.letters " + channel + ' ' + reason,
                 any -> Counter.builder(PREFIX + "dead.letters")
-                                .description("Rows that became dead letters")
-                                .tag("x", channel)
-                                .tag("reason", reason.text())
-                                .register(registry));
+                        .description("Rows that became dead letters")
+                        .tag("x", channel)
+                        .tag("reason", reason.text())
+                        .register(registry));
     }
 
     private static long oldest(Set<TaskLaneMetrics> tasks) {
@@ -295,9 +295,9 @@ public final class RouterMetrics {
         return counters.computeIfAbsent(
                 name + ' ' + channel,
                 any -> Counter.builder(PREFIX + name)
-                                .description(description)
-                                .tag("x", channel)
-                                .register(registry));
+                        .description(description)
+                        .tag("x", channel)
+                        .register(registry));
     }
 
     private Timer timer(String name, String description) {
@@ -309,8 +309,8 @@ public final class RouterMetrics {
 
     private void gauge(String name, String description, ToLongFunction<TaskLaneMetrics> value) {
         Gauge.builder(PREFIX + name, tasks, all -> all.stream().mapToLong(value).sum())
-                    .description(description)
-                    .register(registry);
+                .description(description)
+                .register(registry);
     }
 
     /** The age in seconds; 0 if {@code oldest} is {@code Long.MAX_VALUE}, which means none. */

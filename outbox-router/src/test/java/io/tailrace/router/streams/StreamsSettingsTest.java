@@ -130,7 +130,9 @@ class StreamsSettingsTest {
                 Duration.ofSeconds(30),
                 router.threads(),
                 router.stateDirectory(),
-                router.instanceId());
+                router.instanceId(),
+                false,
+                false);
         // StreamsConfig rejects a commit interval above the transaction timeout.
         Map<String, Object> producer =
                 new StreamsConfig(StreamsSettings.of(config.with(slow))).getProducerConfigs("any");

@@ -1,5 +1,6 @@
 package io.tailrace.router.topology;
 
+import io.tailrace.contract.config.DeadLetterPolicy;
 import io.tailrace.contract.config.EngineConfig;
 import io.tailrace.contract.config.ExecutorConfig;
 import io.tailrace.contract.config.HttpConfig;
@@ -13,6 +14,7 @@ import io.tailrace.contract.config.TopicsConfig;
 import io.tailrace.contract.name.Namespace;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.retry.RetryPolicy;
+import io.tailrace.contract.route.OnDeadLetter;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
@@ -46,7 +48,13 @@ public final class RouterTestConfigs {
                 new KafkaConfig(bootstrapServers, Map.of()),
                 new TopicsConfig(partitions, 1, 1, autoCreate, 1 << 20, Duration.ofDays(14), false),
                 new EngineConfig(
-                        Duration.ofMillis(10), 4096, 32768, 64 << 20, Duration.ofSeconds(5), Duration.ofSeconds(5)),
+                        Duration.ofMillis(10),
+                        4096,
+                        32768,
+                        64 << 20,
+                        Duration.ofSeconds(5),
+                        Duration.ofSeconds(5),
+                        false),
                 new RouterConfig(routes, retry, Duration.ofMillis(20), 1, state, "router-1", false, true),
                 new ExecutorConfig(
                         4,
@@ -54,7 +62,12 @@ public final class RouterTestConfigs {
                         Map.of(),
                         Duration.ofSeconds(60),
                         ExecutorConfig.MissingHandler.DEAD,
-                        Duration.ofSeconds(10)),
+                        Duration.ofSeconds(10),
+                        Map.of(),
+                        ExecutorConfig.EXTERNAL_LEASE,
+                        Map.of(),
+                        DeadLetterPolicy.of(OnDeadLetter.AUTO),
+                        Duration.ZERO),
                 new HttpConfig(false, "127.0.0.1", 0));
     }
 }

@@ -1,7 +1,5 @@
 package io.tailrace.testkit;
 
-import static org.junit.jupiter.api.Assertions.assertEquals;
-
 import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tag;
@@ -11,7 +9,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Describes a part's metrics under their Prometheus names, for the reference page. */

@@ -131,10 +131,7 @@ public final class EngineVerbs extends Verb.Group {
                                 + " raw topic retains records).")
         private @Nullable Instant since;
 
-        @Option(
-                names = "--why",
-                paramLabel = "<text>",
-                description = "The reason to record in the operations topic.")
+        @Option(names = "--why", paramLabel = "<text>", description = "The reason to record in the operations topic.")
         private String note = "";
 
         @Mixin

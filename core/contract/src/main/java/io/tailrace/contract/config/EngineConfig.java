@@ -34,15 +34,4 @@ public record EngineConfig(
                     "max-queue-size (%d) must be more than max-batch-size (%d)".formatted(maxQueueSize, maxBatchSize));
         }
     }
-
-    /** Creates settings with a fixed poll interval. */
-    public EngineConfig(
-            Duration pollInterval,
-            int maxBatchSize,
-            int maxQueueSize,
-            long maxQueueBytes,
-            Duration heartbeatInterval,
-            Duration stopTimeout) {
-        this(pollInterval, maxBatchSize, maxQueueSize, maxQueueBytes, heartbeatInterval, stopTimeout, false);
-    }
 }

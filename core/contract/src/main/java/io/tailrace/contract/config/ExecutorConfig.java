@@ -83,65 +83,6 @@ public record ExecutorConfig(
         }
     }
 
-    /** Creates settings in which {@code onMissingHandler} applies at once. */
-    public ExecutorConfig(
-            int workers,
-            RetryPolicy retry,
-            Map<String, RetryPolicy> retryByName,
-            Duration handlerTimeout,
-            MissingHandler onMissingHandler,
-            Duration stopTimeout,
-            Map<String, String> switchedOff,
-            Duration externalLease,
-            Map<String, WebhookConfig> webhooks,
-            DeadLetterPolicy onDeadLetter) {
-        this(
-                workers,
-                retry,
-                retryByName,
-                handlerTimeout,
-                onMissingHandler,
-                stopTimeout,
-                switchedOff,
-                externalLease,
-                webhooks,
-                onDeadLetter,
-                Duration.ZERO);
-    }
-
-    /** Creates settings without disabled names or webhooks. */
-    public ExecutorConfig(
-            int workers,
-            RetryPolicy retry,
-            Map<String, RetryPolicy> retryByName,
-            Duration handlerTimeout,
-            MissingHandler onMissingHandler,
-            Duration stopTimeout) {
-        this(workers, retry, retryByName, handlerTimeout, onMissingHandler, stopTimeout, Map.of());
-    }
-
-    /** Creates settings without webhooks, with the default treatment of dead letters. */
-    public ExecutorConfig(
-            int workers,
-            RetryPolicy retry,
-            Map<String, RetryPolicy> retryByName,
-            Duration handlerTimeout,
-            MissingHandler onMissingHandler,
-            Duration stopTimeout,
-            Map<String, String> switchedOff) {
-        this(
-                workers,
-                retry,
-                retryByName,
-                handlerTimeout,
-                onMissingHandler,
-                stopTimeout,
-                switchedOff,
-                EXTERNAL_LEASE,
-                Map.of(),
-                DeadLetterPolicy.of(OnDeadLetter.AUTO));
-    }
-
     /** Returns a copy with the given external lease and webhooks. */
     public ExecutorConfig with(Duration lease, Map<String, WebhookConfig> hooks) {
         return new ExecutorConfig(
@@ -188,22 +129,6 @@ public record ExecutorConfig(
                 webhooks,
                 onDeadLetter,
                 missingHandlerTimeout);
-    }
-
-    /** Returns a copy with the given wait for a missing handler. */
-    public ExecutorConfig withMissingHandlerTimeout(Duration timeout) {
-        return new ExecutorConfig(
-                workers,
-                retry,
-                retryByName,
-                handlerTimeout,
-                onMissingHandler,
-                stopTimeout,
-                switchedOff,
-                externalLease,
-                webhooks,
-                onDeadLetter,
-                timeout);
     }
 
     /** Returns a command's retry policy: by exact name, unversioned name, most specific pattern, or the default. */

@@ -23,9 +23,4 @@ public record MissingConfig(MissingHandler onMissingHandler, Map<String, String>
         switchedOff = Map.copyOf(switchedOff);
         ConfigKeys.SUBSCRIPTION_MISSING_HANDLER_TIMEOUT.validate(timeout);
     }
-
-    /** Creates settings in which {@code onMissingHandler} applies at once. */
-    public MissingConfig(MissingHandler onMissingHandler, Map<String, String> switchedOff) {
-        this(onMissingHandler, switchedOff, Duration.ZERO);
-    }
 }

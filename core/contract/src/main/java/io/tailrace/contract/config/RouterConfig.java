@@ -49,27 +49,4 @@ public record RouterConfig(
                 streamsErrorHeaders,
                 pacesCommits);
     }
-
-    /** Creates settings with a fixed commit interval. */
-    public RouterConfig(
-            RoutesConfig routes,
-            RetryPolicy retry,
-            Duration commitInterval,
-            int threads,
-            Path stateDirectory,
-            String instanceId,
-            boolean streamsErrorHeaders) {
-        this(routes, retry, commitInterval, threads, stateDirectory, instanceId, streamsErrorHeaders, false);
-    }
-
-    /** Creates settings with a fixed commit interval, and without the error headers of Kafka Streams. */
-    public RouterConfig(
-            RoutesConfig routes,
-            RetryPolicy retry,
-            Duration commitInterval,
-            int threads,
-            Path stateDirectory,
-            String instanceId) {
-        this(routes, retry, commitInterval, threads, stateDirectory, instanceId, false);
-    }
 }

@@ -76,131 +76,7 @@ public record TailraceConfig(
         });
     }
 
-    /** Creates a configuration without schedules or limits. */
-    public TailraceConfig(
-            Namespace namespace,
-            List<SourceConfig> sources,
-            KafkaConfig kafka,
-            TopicsConfig topics,
-            OutboxConfig outbox,
-            EngineConfig engine,
-            RouterConfig router,
-            ExecutorConfig executor,
-            List<SubscriptionConfig> subscriptions,
-            RedactConfig redact,
-            RetentionConfig retention,
-            HttpConfig http,
-            ConsoleConfig console,
-            VerifyConfig verify) {
-        this(
-                namespace,
-                sources,
-                kafka,
-                topics,
-                outbox,
-                engine,
-                router,
-                executor,
-                subscriptions,
-                redact,
-                retention,
-                http,
-                console,
-                verify,
-                List.of(),
-                List.of(),
-                StatedSettings.IN_CODE);
-    }
-
-    /** Creates a configuration with the default settings for verification. */
-    public TailraceConfig(
-            Namespace namespace,
-            List<SourceConfig> sources,
-            KafkaConfig kafka,
-            TopicsConfig topics,
-            OutboxConfig outbox,
-            EngineConfig engine,
-            RouterConfig router,
-            ExecutorConfig executor,
-            List<SubscriptionConfig> subscriptions,
-            RedactConfig redact,
-            RetentionConfig retention,
-            HttpConfig http,
-            ConsoleConfig console) {
-        this(
-                namespace,
-                sources,
-                kafka,
-                topics,
-                outbox,
-                engine,
-                router,
-                executor,
-                subscriptions,
-                redact,
-                retention,
-                http,
-                console,
-                VerifyConfig.byDefault());
-    }
-
-    /** Creates a configuration with the default console settings. */
-    public TailraceConfig(
-            Namespace namespace,
-            List<SourceConfig> sources,
-            KafkaConfig kafka,
-            TopicsConfig topics,
-            OutboxConfig outbox,
-            EngineConfig engine,
-            RouterConfig router,
-            ExecutorConfig executor,
-            List<SubscriptionConfig> subscriptions,
-            RedactConfig redact,
-            RetentionConfig retention,
-            HttpConfig http) {
-        this(
-                namespace,
-                sources,
-                kafka,
-                topics,
-                outbox,
-                engine,
-                router,
-                executor,
-                subscriptions,
-                redact,
-                retention,
-                http,
-                ConsoleConfig.byDefault());
-    }
-
-    /** Creates a configuration with default retention, and without secrets or subscriptions. */
-    public TailraceConfig(
-            Namespace namespace,
-            List<SourceConfig> sources,
-            KafkaConfig kafka,
-            TopicsConfig topics,
-            OutboxConfig outbox,
-            EngineConfig engine,
-            RouterConfig router,
-            ExecutorConfig executor,
-            HttpConfig http) {
-        this(
-                namespace,
-                sources,
-                kafka,
-                topics,
-                outbox,
-                engine,
-                router,
-                executor,
-                List.of(),
-                RedactConfig.NONE,
-                RetentionConfig.byDefault(),
-                http);
-    }
-
-    /** Creates a single-source configuration in table mode, without secrets or subscriptions. */
+    /** Creates a single-source configuration in table mode, with the defaults of all other sections. */
     public TailraceConfig(
             Namespace namespace,
             SourceConfig source,
@@ -210,7 +86,24 @@ public record TailraceConfig(
             RouterConfig router,
             ExecutorConfig executor,
             HttpConfig http) {
-        this(namespace, List.of(source), kafka, topics, OutboxConfig.DEFAULT, engine, router, executor, http);
+        this(
+                namespace,
+                List.of(source),
+                kafka,
+                topics,
+                OutboxConfig.DEFAULT,
+                engine,
+                router,
+                executor,
+                List.of(),
+                RedactConfig.NONE,
+                RetentionConfig.byDefault(),
+                http,
+                ConsoleConfig.byDefault(),
+                VerifyConfig.byDefault(),
+                List.of(),
+                List.of(),
+                StatedSettings.IN_CODE);
     }
 
     /** Returns a copy with the given outbox settings. */

@@ -42,17 +42,6 @@ public record TopicsConfig(
         }
     }
 
-    /** Creates settings with which the parts record their history. */
-    public TopicsConfig(
-            int partitions,
-            int replication,
-            int minInsyncReplicas,
-            boolean autoCreate,
-            int maxMessageBytes,
-            Duration rawRetention) {
-        this(partitions, replication, minInsyncReplicas, autoCreate, maxMessageBytes, rawRetention, true);
-    }
-
     public TopicsConfig withPartitions(int count) {
         return new TopicsConfig(
                 count, replication, minInsyncReplicas, autoCreate, maxMessageBytes, rawRetention, history);

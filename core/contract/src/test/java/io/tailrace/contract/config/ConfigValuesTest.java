@@ -134,7 +134,7 @@ class ConfigValuesTest {
 
     @Test
     void topicsDefaults() {
-        assertThat(DEFAULTS.topics()).isEqualTo(new TopicsConfig(3, 3, 2, true, 1 << 20, Duration.ofDays(30)));
+        assertThat(DEFAULTS.topics()).isEqualTo(new TopicsConfig(3, 3, 2, true, 1 << 20, Duration.ofDays(30), true));
     }
 
     @Test
@@ -153,7 +153,7 @@ class ConfigValuesTest {
                                 "topics.raw-retention",
                                 "60d"))
                         .topics())
-                .isEqualTo(new TopicsConfig(24, 5, 3, false, 2 << 20, Duration.ofDays(60)));
+                .isEqualTo(new TopicsConfig(24, 5, 3, false, 2 << 20, Duration.ofDays(60), true));
     }
 
     @Test
@@ -174,7 +174,13 @@ class ConfigValuesTest {
                                 "engine.stop-timeout", "9s"))
                         .engine())
                 .isEqualTo(new EngineConfig(
-                        Duration.ofMillis(20), 100, 200, 1L << 30, Duration.ofMinutes(1), Duration.ofSeconds(9)));
+                        Duration.ofMillis(20),
+                        100,
+                        200,
+                        1L << 30,
+                        Duration.ofMinutes(1),
+                        Duration.ofSeconds(9),
+                        false));
     }
 
     @Test
@@ -215,7 +221,8 @@ class ConfigValuesTest {
                         4,
                         Path.of("/var/lib/tailrace"),
                         "r7",
-                        true));
+                        true,
+                        false));
     }
 
     @Test
@@ -314,13 +321,17 @@ class ConfigValuesTest {
     void executorDefaults() {
         assertThat(DEFAULTS.executor())
                 .isEqualTo(new ExecutorConfig(
-                                8,
-                                RetryPolicy.COMMANDS,
-                                Map.of(),
-                                Duration.ofSeconds(60),
-                                MissingHandler.DEAD,
-                                Duration.ofSeconds(3))
-                        .withMissingHandlerTimeout(Duration.ofDays(7)));
+                        8,
+                        RetryPolicy.COMMANDS,
+                        Map.of(),
+                        Duration.ofSeconds(60),
+                        MissingHandler.DEAD,
+                        Duration.ofSeconds(3),
+                        Map.of(),
+                        ExecutorConfig.EXTERNAL_LEASE,
+                        Map.of(),
+                        DeadLetterPolicy.of(OnDeadLetter.AUTO),
+                        Duration.ofDays(7)));
     }
 
     @Test
@@ -348,7 +359,11 @@ class ConfigValuesTest {
                         Duration.ofMinutes(2),
                         MissingHandler.WAIT,
                         Duration.ofSeconds(30),
-                        Map.of("billing.refund", "the bank moves")));
+                        Map.of("billing.refund", "the bank moves"),
+                        ExecutorConfig.EXTERNAL_LEASE,
+                        Map.of(),
+                        DeadLetterPolicy.of(OnDeadLetter.AUTO),
+                        Duration.ZERO));
     }
 
     @Test
@@ -361,6 +376,11 @@ class ConfigValuesTest {
                 Map.of("billing.charge", namePolicy, "billing.charge.v3", versionPolicy),
                 Duration.ofSeconds(1),
                 MissingHandler.DEAD,
+                Duration.ZERO,
+                Map.of(),
+                ExecutorConfig.EXTERNAL_LEASE,
+                Map.of(),
+                DeadLetterPolicy.of(OnDeadLetter.AUTO),
                 Duration.ZERO);
         assertThat(config.policyOf("billing.charge.v2")).isEqualTo(namePolicy);
         assertThat(config.policyOf("billing.charge.v3")).isEqualTo(versionPolicy);

@@ -64,7 +64,8 @@ class SubscriptionConfigTest {
                                 9,
                                 new RetryPolicy(Duration.ofSeconds(1), Duration.ofSeconds(2), 7),
                                 OnDeadLetter.HALT_KEY,
-                                new MissingConfig(MissingHandler.WAIT, Map.of("sales.refund", "the bank moves"))));
+                                new MissingConfig(
+                                        MissingHandler.WAIT, Map.of("sales.refund", "the bank moves"), Duration.ZERO)));
         assertThat(config.subscriptionNames()).containsExactly("billing", "shipping");
     }
 

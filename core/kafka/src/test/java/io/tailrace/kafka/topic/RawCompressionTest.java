@@ -19,7 +19,7 @@ class RawCompressionTest {
     private static final int ROOMY = 1_114_112;
 
     private final TopicCatalog catalog = new TopicCatalog(
-            new Topics(new Namespace("shop")), new TopicsConfig(12, 3, 2, true, 1 << 20, Duration.ofDays(14)));
+            new Topics(new Namespace("shop")), new TopicsConfig(12, 3, 2, true, 1 << 20, Duration.ofDays(14), true));
 
     @Test
     void newInstallationCompressesOnlyItsRawTopics() {

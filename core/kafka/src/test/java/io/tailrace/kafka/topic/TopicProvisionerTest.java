@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 @RealParts
 class TopicProvisionerTest {
 
-    private static final TopicsConfig CONFIG = new TopicsConfig(3, 1, 1, true, 1_048_576, Duration.ofDays(14));
+    private static final TopicsConfig CONFIG = new TopicsConfig(3, 1, 1, true, 1_048_576, Duration.ofDays(14), true);
 
     @Test
     void concurrentCallersCreateMissingTopics(Stack stack) throws Exception {
@@ -91,8 +91,8 @@ class TopicProvisionerTest {
     @Test
     void createsNothingIfOneTopicNeedsMoreBrokers(Stack stack) {
         TopicCatalog catalog = catalog(stack);
-        TopicCatalog replicated =
-                new TopicCatalog(catalog.topics(), new TopicsConfig(3, 3, 2, true, 1_048_576, Duration.ofDays(14)));
+        TopicCatalog replicated = new TopicCatalog(
+                catalog.topics(), new TopicsConfig(3, 3, 2, true, 1_048_576, Duration.ofDays(14), true));
         try (Admin admin = stack.admin()) {
             assertThatThrownBy(() -> provisioner(admin, stack, true)
                             .ensure(List.of(catalog.commands(), replicated.retry("billing"))))

@@ -17,7 +17,7 @@ class TopicSpecTest {
     private static final String SERVERS = "kafka:9092";
 
     private final TopicCatalog catalog = new TopicCatalog(
-            new Topics(new Namespace("shop")), new TopicsConfig(12, 3, 2, true, 1_048_576, Duration.ofDays(14)));
+            new Topics(new Namespace("shop")), new TopicsConfig(12, 3, 2, true, 1_048_576, Duration.ofDays(14), true));
 
     @Test
     void matchingTopicHasNoMismatch() {

@@ -1,6 +1,7 @@
 package io.tailrace.router.topology;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.tailrace.contract.config.DeadLetterPolicy;
 import io.tailrace.contract.config.EngineConfig;
 import io.tailrace.contract.config.ExecutorConfig;
 import io.tailrace.contract.config.HttpConfig;
@@ -439,23 +440,36 @@ public final class SimulatedRouter implements AutoCloseable {
                 new Namespace("shop"),
                 new SourceConfig("localhost", 5432, "shop", "tailrace", Secret.of(""), "disable", TableNames.DEFAULT),
                 new KafkaConfig("nowhere:9092", Map.of()),
-                new TopicsConfig(1, 1, 1, true, options.maxMessageBytes(), Duration.ofDays(14)),
+                new TopicsConfig(1, 1, 1, true, options.maxMessageBytes(), Duration.ofDays(14), true),
                 new EngineConfig(
-                        Duration.ofMillis(10), 4096, 32768, 64 << 20, Duration.ofSeconds(5), Duration.ofSeconds(5)),
+                        Duration.ofMillis(10),
+                        4096,
+                        32768,
+                        64 << 20,
+                        Duration.ofSeconds(5),
+                        Duration.ofSeconds(5),
+                        false),
                 new RouterConfig(
                         new RoutesConfig(RoutesConfig.Default.CONTEXT, List.of()),
                         RETRY,
                         Duration.ofMillis(20),
                         1,
                         directory,
-                        "router-1"),
+                        "router-1",
+                        false,
+                        false),
                 new ExecutorConfig(
                         4,
                         RetryPolicy.COMMANDS,
                         Map.of(),
                         Duration.ofSeconds(60),
                         ExecutorConfig.MissingHandler.DEAD,
-                        Duration.ofSeconds(10)),
+                        Duration.ofSeconds(10),
+                        Map.of(),
+                        ExecutorConfig.EXTERNAL_LEASE,
+                        Map.of(),
+                        DeadLetterPolicy.of(OnDeadLetter.AUTO),
+                        Duration.ZERO),
                 new HttpConfig(false, "127.0.0.1", 0));
     }
 }

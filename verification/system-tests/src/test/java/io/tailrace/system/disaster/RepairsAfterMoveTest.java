@@ -207,7 +207,10 @@ class RepairsAfterMoveTest {
             upkeep.start();
             awaitUntil(
                     "upkeep has sent the events that the outbox has",
-                    () -> metrics.get("tailrace.upkeep.dispatched.rows").counter().count() > 0);
+                    () -> metrics.get("tailrace.upkeep.dispatched.rows")
+                                    .counter()
+                                    .count()
+                            > 0);
         }
     }
 
