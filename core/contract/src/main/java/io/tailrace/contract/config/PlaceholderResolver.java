@@ -1,6 +1,7 @@
 package io.tailrace.contract.config;
 
 import io.tailrace.contract.config.ValueType.InvalidValueException;
+import java.io.CharConversionException;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.regex.Matcher;
@@ -99,7 +100,11 @@ final class PlaceholderResolver {
             return environment.file(path).replaceFirst("\\r?\\n\\z", "");
         } catch (IOException e) {
             throw new InvalidValueException("names the file %s, which cannot be read (%s)"
-                    .formatted(path, e.getClass().getSimpleName()));
+                    .formatted(
+                            path,
+                            e instanceof CharConversionException
+                                    ? e.getMessage()
+                                    : e.getClass().getSimpleName()));
         }
     }
 }

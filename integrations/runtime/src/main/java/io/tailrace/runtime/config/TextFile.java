@@ -1,5 +1,6 @@
 package io.tailrace.runtime.config;
 
+import java.io.CharConversionException;
 import java.io.IOException;
 import java.nio.charset.CharacterCodingException;
 import java.nio.file.AccessDeniedException;
@@ -22,11 +23,11 @@ public final class TextFile {
         try {
             text = Files.readString(file);
         } catch (CharacterCodingException e) {
-            throw new IOException(NOT_UTF_8, e);
+            throw new CharConversionException(NOT_UTF_8);
         }
         // ASCII in UTF-16 or UTF-32 is valid UTF-8, with zeros between the characters.
         if (text.indexOf(0) >= 0) {
-            throw new IOException(NOT_UTF_8);
+            throw new CharConversionException(NOT_UTF_8);
         }
         return text.startsWith("\uFEFF") ? text.substring(1) : text;
     }
