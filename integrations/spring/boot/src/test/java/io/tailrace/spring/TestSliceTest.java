@@ -66,7 +66,7 @@ class TestSliceTest {
                     "undoesFailedRuns",
                     "runsSchedules",
                     "seesApplicationEvents",
-                    "checksNoTenantWithoutHolder",
+                    "checksTheTenantWithoutHolder",
                     "followsTheClock")) {
                 var cases = new Cases();
                 var method = Cases.class.getDeclaredMethod(name);
@@ -182,10 +182,11 @@ class TestSliceTest {
             assertThat(saved()).containsExactly(7, 8);
         }
 
-        void checksNoTenantWithoutHolder() throws SQLException {
+        void checksTheTenantWithoutHolder() {
             TENANT.set("south");
             try {
-                assertThat(testing.run(save(1)).error()).isEmpty();
+                assertThatThrownBy(() -> testing.run(save(1)))
+                        .hasMessageContainingAll("tenant south", "opened for north");
             } finally {
                 TENANT.remove();
             }
