@@ -177,7 +177,12 @@ class DocumentsTest {
         assertThat(RepositoryFiles.yaml("deploy/alerts.yml").findValuesAsText("expr"))
                 .isNotEmpty();
         for (Path file : RepositoryFiles.find("", ".*\\.md|alerts(\\.test)?\\.yml|dashboard\\.json")) {
-            assertThat(matches(METRIC, file))
+            // The changelog's table of renamed metrics begins each row with the former name.
+            String text = Files.readString(file);
+            if (file.endsWith("CHANGELOG.md")) {
+                text = text.replaceAll("(?m)^\\| `tailrace_\\w+` (?=\\| `tailrace_)", "");
+            }
+            assertThat(METRIC.matcher(text).results().toList())
                     .map(metric -> "`" + metric.group(1) + "`")
                     .as("metrics in %s", file)
                     .allMatch(reference::contains);
