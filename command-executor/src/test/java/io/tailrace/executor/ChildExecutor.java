@@ -50,7 +50,7 @@ final class ChildExecutor {
                 Clock.systemUTC());
         executor.start();
         for (int lost = 0; !never.await(50, TimeUnit.MILLISECONDS); ) {
-            int now = (int) ExecutorFixture.count(meters, "tailrace.executor.backoffs", "why", "lost");
+            int now = ExecutorFixture.lostClaims(meters);
             if (now > lost) {
                 lost = now;
                 System.out.println("lost " + lost);

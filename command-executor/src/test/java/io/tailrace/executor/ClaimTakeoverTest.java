@@ -73,8 +73,7 @@ class ClaimTakeoverTest {
             shop.awaitStatus(id, "COMPLETED");
             shop.awaitStatus(next, "COMPLETED");
             assertThat(runs).hasValue(3);
-            assertThat(ExecutorFixture.count(meters, "tailrace.executor.backoffs", "why", "lost"))
-                    .isGreaterThanOrEqualTo(1);
+            assertThat(ExecutorFixture.lostClaims(meters)).isGreaterThanOrEqualTo(1);
             assertThat(shop.effects(id)).isEqualTo(1);
             assertThat(shop.effects(next)).isEqualTo(1);
             assertThat(shop.row(id)).containsEntry("attempts", "0").containsEntry("turn", "0");

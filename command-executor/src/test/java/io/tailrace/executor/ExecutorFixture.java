@@ -349,6 +349,12 @@ final class ExecutorFixture implements AutoCloseable {
         return counter == null ? 0 : counter.count();
     }
 
+    /** A session that ends is reported as a lost connection or as a timeout, whichever the driver notices first. */
+    static int lostClaims(MeterRegistry registry) {
+        String backoffs = "tailrace.executor.backoffs";
+        return (int) (count(registry, backoffs, "why", "lost") + count(registry, backoffs, "why", "unstamped"));
+    }
+
     void awaitCount(String sql, long expected) {
         awaitUntil(() -> count(sql) == expected);
     }

@@ -1,5 +1,6 @@
 package io.tailrace.cli;
 
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.cli.output.ExitCodes;
@@ -28,7 +29,8 @@ class ProveVerbsTest {
     private final StringWriter err = new StringWriter();
 
     static Stream<CommandLine> verbs() {
-        CommandLine prove = Tailrace.commandLine().getSubcommands().get("prove");
+        CommandLine prove =
+                requireNonNull(Tailrace.commandLine().getSubcommands().get("prove"));
         return Stream.concat(Stream.of(prove), prove.getSubcommands().values().stream());
     }
 
