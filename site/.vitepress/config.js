@@ -53,7 +53,7 @@ export default {
             boostDocument: (id, term, {titles}) => {
               const weight = titles.length === 0 ? 2 : 1;
               if (/\/docs\/(start|concepts|use|run)\b/.test(id)) return 2 * weight;
-              return /\/(design|upgrades|verification|CHANGELOG|CONTRIBUTING)\b/.test(id) ? 0.4 * weight : weight;
+              return /\/(design|verification|CHANGELOG|CONTRIBUTING)\b/.test(id) ? 0.4 * weight : weight;
             },
           },
         },

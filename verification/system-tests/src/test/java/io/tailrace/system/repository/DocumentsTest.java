@@ -190,8 +190,8 @@ class DocumentsTest {
     }
 
     @Test
-    void onlyUpgradePagesAndChangelogNameOlderVersions() throws IOException {
-        Set<Path> allowed = new HashSet<>(RepositoryFiles.find("docs/upgrades", ".*\\.md"));
+    void onlyUpgradePageAndChangelogNameOlderVersions() throws IOException {
+        Set<Path> allowed = new HashSet<>();
         allowed.add(RepositoryFiles.path("docs/run/upgrade.md"));
         allowed.add(RepositoryFiles.path("CHANGELOG.md"));
         // It repeats the help, in which the options for upgraded installations name releases.
@@ -201,7 +201,7 @@ class DocumentsTest {
         for (Path document : documents()) {
             if (!allowed.contains(document)) {
                 assertThat(Files.readAllLines(document))
-                        .as("%s names an older version; move the remark to docs/upgrades", document)
+                        .as("%s names an older version; move the remark to CHANGELOG.md", document)
                         .noneMatch(olderVersion.asPredicate());
             }
         }

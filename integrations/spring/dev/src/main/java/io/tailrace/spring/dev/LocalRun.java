@@ -85,7 +85,7 @@ final class LocalRun implements ApplicationListener<ApplicationPreparedEvent> {
         if (project.isEmpty()) {
             LOG.warn(
                     "Tailrace starts no local servers, because the application does not run from the classes of a Maven"
-                            + " or Gradle project. Leave tailrace-spring-boot-dev out of the package; see docs/use/local-runs.md.");
+                            + " or Gradle project. Leave tailrace-spring-boot-dev out of the package; see docs/use/spring.md#local-runs.");
             return;
         }
         Optional<String> own = enabled == null ? ownServer(context) : Optional.empty();
