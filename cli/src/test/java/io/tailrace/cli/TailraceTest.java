@@ -251,7 +251,6 @@ class TailraceTest {
                 "db", "script", "-c", writeConfig(VALID_CONFIG).toString());
         assertThat(result.exitCode()).isZero();
         assertThat(result.out()).contains("CREATE TABLE", "tailrace_shop_shop");
-        assertThat(result.out()).contains("db migrate --lean-tables").doesNotContain("--rebuild-command-keys");
         CliResult inbox = CliRunner.tailrace(
                 "db",
                 "script",

@@ -24,7 +24,7 @@ final class InstallScript {
                 + template.fillResource("schema_version.sql")));
         for (Migration migration : Migration.of(scope)) {
             // In a new installation, an existing function or view belongs to the application.
-            out.append(wrapInTransaction(printed(migration, template).replaceAll("(?m)^( *CREATE) OR REPLACE", "$1")));
+            out.append(wrapInTransaction(migration.sql(template).replaceAll("(?m)^( *CREATE) OR REPLACE", "$1")));
         }
         if (captured) {
             out.append(wrapInTransaction(template.fillResource("publication.sql")));
@@ -33,11 +33,6 @@ final class InstallScript {
         }
         grants.sql(template, scope).values().forEach(sql -> out.append(wrapInTransaction(sql)));
         return out.append(wrapInTransaction(Backups.adviceScript(template))).toString();
-    }
-
-    /** A comment in V014__command_keys.sql names the wrong option, and a released file cannot change. */
-    static String printed(Migration migration, SqlTemplate template) {
-        return migration.sql(template).replace("db migrate --rebuild-command-keys", "db migrate --lean-tables");
     }
 
     static String wrapInTransaction(String sql) {

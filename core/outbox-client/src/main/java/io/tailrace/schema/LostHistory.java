@@ -36,8 +36,8 @@ final class LostHistory {
 
     /**
      * Records the versions up to the first whose tables are missing. That finds the dump's release, because the first
-     * version of each release adds a table, or else can be applied twice. The migration then applies the rest, and
-     * compares the result.
+     * version of each release adds a table. Version 23 does not, but version 25 repeats its work, and can be applied
+     * twice. The migration then applies the rest, and compares the result.
      */
     static void restore(Connection connection, SqlTemplate template, SchemaShape actual) throws SQLException {
         int lastWithTable = Migration.ALL.stream()
@@ -50,10 +50,8 @@ final class LostHistory {
                 .mapToInt(Migration::version)
                 .min()
                 .orElse(lastWithTable + 1);
-        // No table of its own shows whether the dump has version 23.
-        int firstToApply = firstMissing == 24 ? 23 : firstMissing;
         for (Migration file : Migration.ALL) {
-            if (file.kind() != Migration.Kind.REPEATABLE && file.version() < firstToApply) {
+            if (file.kind() != Migration.Kind.REPEATABLE && file.version() < firstMissing) {
                 SchemaJdbc.run(connection, file.recordSql(template));
             }
         }

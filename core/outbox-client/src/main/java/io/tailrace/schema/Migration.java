@@ -21,14 +21,12 @@ record Migration(Kind kind, int version, String description, Scope part, List<St
     enum Kind {
         /** {@code V<version>__<description>.sql} adds tables, columns or indexes. It is applied once and never changed after a release. */
         VERSIONED,
-        /** A version of release 0.1.0 that held only functions. It has no file, but that release would apply it if its row were missing. */
-        RETIRED,
         /** {@code R__<topic>.sql} defines functions, views and triggers. It is applied again when its checksum changes. */
         REPEATABLE
     }
 
     /** Rises with every change to a repeatable file. A build never replaces a file that was applied with a higher revision. */
-    static final int REVISION = 11;
+    static final int REVISION = 12;
 
     private static final Migration INBOX = versioned(1, "inbox", Scope.INBOX, "delivery");
 
@@ -48,7 +46,7 @@ record Migration(Kind kind, int version, String description, Scope part, List<St
             "limit_backlog",
             "limit_woken");
 
-    static final Migration LEAN_TABLES = versioned(17, "lean_tables", Scope.ALL);
+    private static final Migration LEAN_TABLES = versioned(17, "lean_tables", Scope.ALL);
 
     private static final Migration DELETED_COMMANDS = versioned(18, "deleted_commands", Scope.ALL, "deleted_command");
 
@@ -72,7 +70,6 @@ record Migration(Kind kind, int version, String description, Scope part, List<St
             Map.entry("R__inbox_deletions", DELETED_COMMANDS),
             Map.entry("R__cancel_requests", CANCEL_REQUESTS),
             Map.entry("R__dedup_keys", DEDUP_RESERVATIONS),
-            Map.entry("R__dedup_reservations", DEDUP_RESERVATIONS),
             Map.entry("R__outcomes", DEDUP_RESERVATIONS),
             Map.entry("R__subscribers", SUBSCRIBER_SIGNAL),
             Map.entry("R__secrets", SECRET_PATHS),
@@ -83,17 +80,11 @@ record Migration(Kind kind, int version, String description, Scope part, List<St
             INBOX,
             repeatable("ids", Scope.ALL),
             TABLES,
-            retired(2, "claim", Scope.ALL),
-            retired(3, "messages", Scope.ALL),
             versioned(4, "holds", Scope.ALL),
-            retired(5, "deliveries", Scope.INBOX),
             versioned(6, "external", Scope.ALL),
             versioned(7, "delivery_halts", Scope.INBOX),
             versioned(7, "command_halts", Scope.ALL),
             versioned(8, "held_events", Scope.ALL),
-            retired(9, "deliveries_by_id", Scope.INBOX),
-            retired(9, "commands_by_id", Scope.ALL),
-            retired(10, "renew", Scope.ALL),
             versioned(11, "delivery_guard", Scope.INBOX),
             versioned(11, "command_guard", Scope.ALL),
             versioned(12, "reruns", Scope.INBOX),
@@ -122,6 +113,8 @@ record Migration(Kind kind, int version, String description, Scope part, List<St
             SECRET_PATHS,
             versioned(24, "scrubbed_rows", Scope.ALL, "waiting_scrub", "unmarked_scrubs"),
             versioned(24, "corrected_payloads", Scope.ALL, "corrected_payload"),
+            versioned(25, "lease_index", Scope.ALL),
+            versioned(25, "command_indexes", Scope.ALL),
             repeatable("inbox", Scope.INBOX),
             repeatable("delivery_claims", Scope.INBOX),
             repeatable("messages", Scope.ALL),
@@ -132,7 +125,6 @@ record Migration(Kind kind, int version, String description, Scope part, List<St
             repeatable("command_claims", Scope.ALL),
             repeatable("external_claims", Scope.ALL),
             repeatable("dedup_keys", Scope.ALL),
-            repeatable("dedup_reservations", Scope.ALL),
             repeatable("commands", Scope.ALL),
             repeatable("permits", Scope.ALL),
             repeatable("parking", Scope.ALL),
@@ -143,6 +135,8 @@ record Migration(Kind kind, int version, String description, Scope part, List<St
             repeatable("secrets", Scope.ALL),
             repeatable("subscribers", Scope.ALL),
             repeatable("inserts", Scope.ALL),
+            versioned(25, "outbox_checks", Scope.ALL),
+            versioned(25, "command_checks", Scope.ALL),
             repeatable("triggers", Scope.ALL),
             repeatable("inbox_deletions", Scope.ALL));
 
@@ -164,10 +158,6 @@ record Migration(Kind kind, int version, String description, Scope part, List<St
 
     private static Migration versioned(int version, String description, Scope part, String... tables) {
         return new Migration(Kind.VERSIONED, version, description, part, List.of(tables));
-    }
-
-    private static Migration retired(int version, String description, Scope part) {
-        return new Migration(Kind.RETIRED, version, description, part, List.of());
     }
 
     private static Migration repeatable(String topic, Scope part) {
@@ -208,7 +198,6 @@ record Migration(Kind kind, int version, String description, Scope part, List<St
     String sql(SqlTemplate template) {
         String statements = switch (kind) {
             case VERSIONED -> template.fill(text());
-            case RETIRED -> "-- Its functions are in the repeatable files.\n";
             case REPEATABLE ->
                 template.with("definitions", template.fill(text()))
                         .with("functions", functionNames())

@@ -59,13 +59,17 @@ final class Migrator {
         // The tables alone need no more than an inbox does.
         MigrationPrerequisites.require(connection, tables, captured ? scope : Scope.INBOX, ownership);
         grants.requireRoles(connection);
-        lock.runExclusively(() -> runSteps(grants, captured));
-        notes.addAll(MigrationPrerequisites.warnings(connection, tables));
-        if (scope == Scope.ALL) {
-            // Last and without the lock, because it can take long and nothing depends on it.
-            LeaseIndex.build(connection, tables, maxAttempts, progress).ifPresent(changes::add);
-            LeaseIndex.notice(connection, tables).ifPresent(notes::add);
+        Backups backups = Backups.read(connection);
+        try {
+            lock.runExclusively(() -> runSteps(backups, grants, captured));
+        } catch (SQLException e) {
+            if (!ConcurrentIndexes.TABLE_TOO_LARGE.equals(e.getSQLState())) {
+                throw e;
+            }
+            changes.addAll(new ConcurrentIndexes(connection, tables, maxAttempts, progress).build());
+            lock.runExclusively(() -> runSteps(backups, grants, captured));
         }
+        notes.addAll(MigrationPrerequisites.warnings(connection, tables));
         return new MigrationReport(changes, notes);
     }
 
@@ -82,11 +86,9 @@ final class Migrator {
             migrate(Grants.NONE);
         } else if (history.isEmpty() || Migration.of(scope).stream().anyMatch(history.get()::needs)) {
             lock.runExclusively(() -> {
-                applyMissingFiles();
+                applyMissingFiles(Backups.read(connection));
                 if (scope == Scope.ALL) {
                     setReplicaIdentity();
-                    // An application's start must not wait for the build.
-                    LeaseIndex.notice(connection, tables).ifPresent(notes::add);
                 }
                 compareShape().forEach(difference -> notes.add(difference.toString()));
             });
@@ -151,14 +153,13 @@ final class Migrator {
     }
 
     /** Each step is a transaction under the migration lock, and rechecks whether another migration has already done it. */
-    private void runSteps(Grants grants, boolean captured) throws SQLException {
-        applyMissingFiles();
+    private void runSteps(Backups backups, Grants grants, boolean captured) throws SQLException {
+        applyMissingFiles(backups);
         changes.addAll(SubscriberKeys.dropUnused(connection, tables, lock));
         requireNoDifferences(compareShape(), "the tables do not match this release");
         if (scope == Scope.ALL) {
             setReplicaIdentity();
             lock.runWithRetries("repairing the triggers", () -> changes.addAll(Triggers.repair(connection, tables)));
-            lock.runWithRetries("looking for tenants' deduplication keys", this::noticeTenantsKeys);
         }
         if (captured) {
             CaptureSetup capture = new CaptureSetup(connection, tables, ownership, changes::add);
@@ -176,8 +177,8 @@ final class Migrator {
         }
     }
 
-    private void applyMissingFiles() throws SQLException {
-        Backups backups = Backups.read(connection);
+    /** @param backups as read before the first file */
+    private void applyMissingFiles(Backups backups) throws SQLException {
         List<Migration> missing = new ArrayList<>();
         lock.runWithTimeout("reading the schema's version", () -> missing.addAll(prepare()));
         for (Migration migration : missing) {
@@ -264,13 +265,6 @@ final class Migrator {
                         connection,
                         template.fill("SELECT ${schema}.set_replica_identity()"),
                         row -> "set REPLICA IDENTITY FULL on " + row.getString(1))));
-    }
-
-    /** Logical replication copies commands, but not the sequence which says that tenants use deduplication keys. */
-    private void noticeTenantsKeys() throws SQLException {
-        if (SchemaJdbc.exists(connection, template.fill("SELECT WHERE ${schema}.notice_tenants_keys()"))) {
-            changes.add("began to keep the deduplication keys of tenants apart");
-        }
     }
 
     private String applicationRights() {

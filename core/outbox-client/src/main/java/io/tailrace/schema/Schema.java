@@ -76,7 +76,7 @@ public final class Schema {
      *
      * <p>Each file is applied in its own transaction, under an advisory lock. A file waits 2 s at a time for a table
      * lock, which bounds the delay for other sessions, and is retried for up to three minutes. Creating the slot waits
-     * for open transactions.
+     * for open transactions, and so does building an index of a large table.
      *
      * @param connection in autocommit mode, preferably without a pooler; it is left open
      * @param ownership ignored for {@link Scope#INBOX}
@@ -249,41 +249,6 @@ public final class Schema {
     public static boolean refuseUnsignedMessages(Connection connection, TableNames tables, Consumer<String> progress)
             throws SQLException {
         return UnsignedMessages.refuse(connection, tables, progress);
-    }
-
-    /**
-     * Gives the tables of an upgraded installation the form of new ones, while they are in use. Earlier releases keep
-     * running, but their {@link #migrate} and {@link #differences} reject that form. The schema must be migrated.
-     *
-     * @param connection as for {@link #migrate}
-     * @return false if the tables already have that form
-     */
-    public static boolean makeTablesLean(Connection connection, TableNames tables, Consumer<String> progress)
-            throws SQLException {
-        return LeanTables.convert(connection, tables, progress);
-    }
-
-    /** Returns advice if {@link #makeTablesLean} has work to do. Read-only. */
-    public static Optional<String> leanTablesNotice(Connection connection, TableNames tables) throws SQLException {
-        return LeanTables.notice(connection, tables);
-    }
-
-    /**
-     * Puts the tenant into the index of deduplication keys of an upgraded installation, without blocking writers. Earlier
-     * releases keep running, but their {@link #migrate} and {@link #differences} reject that index. The schema must be
-     * migrated.
-     *
-     * @param connection as for {@link #migrate}
-     * @return false if the index already has the tenant
-     */
-    public static boolean buildTenantIndex(Connection connection, TableNames tables, Consumer<String> progress)
-            throws SQLException {
-        return TenantIndex.convert(connection, tables, progress);
-    }
-
-    /** Returns advice if writers would gain from {@link #buildTenantIndex}. Read-only. */
-    public static Optional<String> tenantIndexNotice(Connection connection, TableNames tables) throws SQLException {
-        return TenantIndex.notice(connection, tables);
     }
 
     /** Reads the source row; empty until a migration has written it. The {@code source} table must exist. */

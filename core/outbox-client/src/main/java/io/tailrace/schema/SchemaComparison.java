@@ -35,8 +35,7 @@ final class SchemaComparison {
     }
 
     static List<Difference> compare(TableNames tables, SchemaShape expected, SchemaShape actual) {
-        SchemaComparison comparison =
-                new SchemaComparison(tables, expected.withFormerChecksOf(actual), actual.asConverted());
+        SchemaComparison comparison = new SchemaComparison(tables, expected, actual);
         comparison.expected.definitions().forEach(comparison::checkExpected);
         comparison.actual.definitions().forEach(comparison::checkAdditional);
         return List.copyOf(comparison.differences);
@@ -44,7 +43,7 @@ final class SchemaComparison {
 
     private void checkExpected(SchemaShape.Element element, String expectedValue) {
         String actualValue = actual.definitions().get(element);
-        if (expectedValue.equals(actualValue) || element.equals(LeaseIndex.ELEMENT)) {
+        if (expectedValue.equals(actualValue)) {
             return;
         }
         boolean tableMissing =

@@ -46,12 +46,8 @@ final class SchemaShape {
 
     /** Loads the definitions that this release's migrations produce. {@code ShapeFilesTest} verifies the file. */
     static SchemaShape expected(Scope scope) {
-        return load(resourceName(scope));
-    }
-
-    static SchemaShape load(String resource) {
         Map<Element, String> definitions = new TreeMap<>();
-        for (String line : SqlTemplate.readResource(resource).lines().toList()) {
+        for (String line : SqlTemplate.readResource(resourceName(scope)).lines().toList()) {
             String[] parts = line.split("\t", -1);
             definitions.put(new Element(parts[0], parts[1], parts[2]), parts[3]);
         }
@@ -101,19 +97,6 @@ final class SchemaShape {
                 .filter(element -> element.kind().equals("function"))
                 .map(Element::name)
                 .toList();
-    }
-
-    /** Returns a copy in which what {@link LeanTables} and {@link TenantIndex} would replace counts as its successor. */
-    SchemaShape asConverted() {
-        return new SchemaShape(TenantIndex.asConverted(LeanTables.asConverted(definitions)));
-    }
-
-    /** Returns a copy that also expects the former checks of each table that still has that form. */
-    SchemaShape withFormerChecksOf(SchemaShape actual) {
-        Map<Element, String> all = new TreeMap<>(LeanTables.formerChecks(actual.definitions));
-        all.keySet().removeIf(check -> !relations().contains(check.relation()));
-        all.putAll(definitions);
-        return new SchemaShape(all);
     }
 
     /** Returns a copy with only the given relations and no functions. */

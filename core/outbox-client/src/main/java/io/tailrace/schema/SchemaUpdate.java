@@ -20,7 +20,8 @@ import org.jspecify.annotations.Nullable;
  * number of instances may run on one database at once.
  *
  * <p>It differs from {@link Schema#migrate} once the schema is installed. A current schema is only read. A lost slot or
- * an altered table is no reason to fail, because the application must still be able to restart.
+ * an altered table is no reason to fail, because the application must still be able to restart. The index of a large
+ * table is left to {@code tailrace db migrate}, because a start must not wait for such a build.
  */
 public final class SchemaUpdate {
 
@@ -114,8 +115,9 @@ public final class SchemaUpdate {
      * Migrates in transactions of its own, and logs the changes.
      *
      * @param connection without an open transaction, which would be committed; it stays open and keeps its commit mode
-     * @throws StartRefused if a server setting or privilege is missing, the tables belong to another namespace, or an
-     *     installation from before signed messages must first choose whether to accept unsigned ones
+     * @throws StartRefused if a server setting or privilege is missing, the tables belong to another namespace, a
+     *     large table needs a new index, or an installation from before signed messages must first choose whether
+     *     to accept unsigned ones
      */
     public MigrationReport run(Connection connection) throws SQLException {
         boolean autoCommit = connection.getAutoCommit();
@@ -129,6 +131,10 @@ public final class SchemaUpdate {
             report.notes().forEach(SchemaUpdate::warn);
             return report;
         } catch (SQLException e) {
+            if (ConcurrentIndexes.TABLE_TOO_LARGE.equals(e.getSQLState())) {
+                // Without the severity, and the line of the SQL file.
+                throw new StartRefused(String.valueOf(e.getMessage()).replaceFirst("(?s)\\S+ ([^\\n]*).*", "$1"));
+            }
             if (!"42501".equals(e.getSQLState())) {
                 throw e;
             }

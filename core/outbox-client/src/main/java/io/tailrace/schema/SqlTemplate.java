@@ -40,8 +40,6 @@ final class SqlTemplate {
                 .with("outbox_name_text", literal(tables.outbox()))
                 .with("command_name_text", literal(tables.internalCommand()))
                 .with("delivery_text", literal(tables.qualified("delivery")))
-                .with("dedup_index_text", literal(tables.qualified(TenantIndex.NAME)))
-                .with("dedup_switch_text", literal(tables.qualified("dedup_switch")))
                 .with("source_text", literal(tables.qualified(TableNames.SOURCE)))
                 .with("outbox_columns", String.join(", ", CapturedColumns.OUTBOX))
                 .with("command_columns", String.join(", ", CapturedColumns.COMMAND));

@@ -56,7 +56,7 @@ final class TablesScript {
                         file.kind() == Migration.Kind.REPEATABLE
                                 ? "'%s %s'".formatted(introducer.version(), introducer.description())
                                 : "NULL",
-                        InstallScript.printed(file, names));
+                        file.sql(names));
     }
 
     private static String rows(Stream<String> values) {

@@ -301,15 +301,6 @@ BEGIN
 END
 $sql$;
 
--- The same, without stopping the key.
-CREATE OR REPLACE FUNCTION ${schema}.stamp_dead(
-        p_id uuid, p_turn integer, p_claim_xid bigint, p_place bigint, p_used integer, p_reason text, p_error text)
-    RETURNS TABLE (turn integer, attempts integer, place bigint, wait_ms bigint, not_before_ms bigint, first_failed_ms bigint,
-        failed_ms bigint)
-    LANGUAGE sql VOLATILE SET search_path = pg_catalog, pg_temp AS $sql$
-    SELECT * FROM ${schema}.stamp_dead(p_id, p_turn, p_claim_xid, p_place, p_used, p_reason, p_error, false);
-$sql$;
-
 -- Queues due commands behind the one at p_after, without using attempts. Returns the stamped rows; the caller claims the others.
 -- Loops instead of joining: without table statistics, the join scans the whole table for each row.
 -- A command may have several records, and the first one gives it its place. After a command that gets no place, because it is locked,

@@ -232,7 +232,6 @@ BEGIN
     ELSIF command.status <> 'DEAD' THEN
         RETURN 'NOT_DEAD';
     END IF;
-    command.dedup_key := ${schema}.reserve_dedup_key(command.dedup_key, command.tenant_id);
     IF command.dedup_key IS NOT NULL AND NOT command.halts
             AND ${schema}.pending_command(${schema}.paired_dedup_key(command.dedup_key), concat(command.tenant_id)) IS NOT NULL THEN
         RETURN 'DUPLICATE';
@@ -243,7 +242,7 @@ BEGIN
     -- A request that committed after the command died must not cancel the replay.
     DELETE FROM ${schema}.cancel_request r WHERE r.id = requeue_command.id;
     UPDATE ${command} c SET status = 'PENDING', turn = c.turn + 1, attempts = 0, not_before = clock_timestamp(), hold = NULL,
-            claim_token = NULL, claimed_until = NULL, announced_at = NULL, completed_at = NULL, halts = false, dedup_key = command.dedup_key
+            claim_token = NULL, claimed_until = NULL, announced_at = NULL, completed_at = NULL, halts = false
         WHERE c.id = requeue_command.id RETURNING c.* INTO command;
     PERFORM ${schema}.emit_control('requeue', command);
     RETURN 'OK';
@@ -289,10 +288,7 @@ $sql$;
 CREATE OR REPLACE FUNCTION ${schema}.pending_command(p_key text, p_tenant text) RETURNS uuid
     LANGUAGE plpgsql VOLATILE SET search_path = pg_catalog, pg_temp AS $sql$
 BEGIN
-    IF ${schema}.has_tenant_index() THEN
-        RETURN (${schema}.search_tenant_index(p_key, p_tenant)).id;
-    END IF;
-    RETURN (${schema}.pending_commands(ARRAY[p_key], p_tenant))[1];
+    RETURN (${schema}.search_tenant_index(p_key, p_tenant)).id;
 END
 $sql$;
 
@@ -401,6 +397,21 @@ CREATE OR REPLACE FUNCTION ${schema}.find_queued(p_key text, OUT waiting uuid, O
     SELECT * FROM ${schema}.find_queued(p_key, NULL);
 $sql$;
 
+-- The trigger zz_tailrace_dedup. It is apart from fill_command, because it needs the owner's privileges. It tells schedule_command what
+-- an application's triggers have made of a row: the tenant of a trial row by an error, and the key and tenant of a row that ON CONFLICT
+-- has skipped by two settings. Every name MUST be qualified, as R__inserts.sql explains.
+-- It stands in this file, so that a migration replaces it and schedule_command in one transaction.
+CREATE OR REPLACE FUNCTION ${schema}.scope_dedup_key() RETURNS trigger LANGUAGE plpgsql SECURITY DEFINER AS $sql$
+BEGIN
+    IF pg_catalog.current_setting('tailrace.trial_depth', true) OPERATOR(pg_catalog.=) pg_catalog.pg_trigger_depth()::pg_catalog.text THEN
+        RAISE SQLSTATE 'TR001' USING MESSAGE = pg_catalog.concat(NEW.tenant_id);
+    END IF;
+    PERFORM pg_catalog.set_config('tailrace.stored_dedup_key', NEW.dedup_key, true),
+        pg_catalog.set_config('tailrace.stored_tenant', pg_catalog.concat(NEW.tenant_id), true);
+    RETURN NEW;
+END
+$sql$;
+
 -- Inserts a command (SCHEDULED). If another of its tenant is pending under the dedup_key, the outcome is:
 --   REJECTED, IGNORED  with the pending id; that command does not start before the caller's transaction ends
 --   REPLACED           the pending command was cancelled
@@ -408,7 +419,7 @@ $sql$;
 -- Raises an error instead of IGNORED if the pending command has another name.
 -- When a handler schedules its own successor, the running command is completed first. A command whose cancellation was requested
 -- will not run again, so it is cancelled first. 'queue' is 'ignore', except that it inserts behind a running command.
--- Locks: those of reserve_dedup_key; advisory (commands, pending id), shared; for 'replace' those of take_command.
+-- Locks: advisory (commands, pending id), shared; for 'replace' those of take_command.
 CREATE OR REPLACE FUNCTION ${schema}.schedule_command(
         command_name text, dedup_key text, on_duplicate text DEFAULT 'reject', run_at timestamptz DEFAULT NULL,
         ordering_key text DEFAULT NULL, payload json DEFAULT NULL, payload_binary bytea DEFAULT NULL,
@@ -424,7 +435,7 @@ DECLARE
     patience timestamptz := clock_timestamp() + interval '500 milliseconds';
     free_key text := nullif(schedule_command.dedup_key, '');
     stored_key text;
-    pair_key text;
+    pair_key text := free_key;
     tenant text := concat(schedule_command.tenant_id);
     -- A key for all tenants also matches the command that was scheduled before the application added the prefix. An older snapshot
     -- could show that command as pending after its run.
@@ -476,7 +487,6 @@ BEGIN
                 tenant := SQLERRM;
             END;
         END IF;
-        pair_key := ${schema}.reserve_dedup_key(free_key, tenant);
     END IF;
     LOOP
         pending := NULL;
@@ -506,8 +516,7 @@ BEGIN
         IF pending IS NULL OR on_duplicate = 'queue' THEN
             -- The trigger zz_tailrace_dedup replaces these values, unless the session has switched triggers off.
             PERFORM set_config('tailrace.stored_dedup_key', free_key, true), set_config('tailrace.stored_tenant', tenant, true);
-            -- Waits for a concurrent insert of the same dedup_key, which wins if it commits. Names no index, because they differ
-            -- between installations.
+            -- Waits for a concurrent insert of the same dedup_key, which wins if it commits.
             INSERT INTO ${command} (id, command_name, ordering_key, payload, payload_binary, content_type, headers, run_at,
                     dedup_key, max_attempts, tenant_id, user_id, user_roles, correlation_id, causation_id, traceparent)
                 VALUES (wanted, schedule_command.command_name, schedule_command.ordering_key, schedule_command.payload,
@@ -548,7 +557,7 @@ BEGIN
             -- The run has stored no outcome yet, although the row may be free: after a timeout, or under JTA, the executor rolls back
             -- and marks the command as dead in a second transaction. The locks of the branches below would hold that one up.
             outcome := 'RUNNING';
-        ELSIF (CASE WHEN current_setting('transaction_isolation') = 'serializable' AND ${schema}.has_tenant_index()
+        ELSIF (CASE WHEN current_setting('transaction_isolation') = 'serializable'
                 THEN ${schema}.meet_duplicate(stored_key, tenant, schedule_command.command_name, on_duplicate) END) THEN
             replaced := on_duplicate = 'replace';
             CONTINUE WHEN replaced;

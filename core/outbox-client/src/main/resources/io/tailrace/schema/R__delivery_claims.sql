@@ -329,15 +329,6 @@ CREATE OR REPLACE FUNCTION ${schema}.stamp_delivery_dead(
             ${schema}.delivery_millis(d.failed_at);
 $sql$;
 
--- The same, without stopping the key.
-CREATE OR REPLACE FUNCTION ${schema}.stamp_delivery_dead(
-        p_subscription text, p_id uuid, p_turn integer, p_claim_xid bigint, p_place bigint, p_used integer, p_reason text, p_error text)
-    RETURNS TABLE (turn integer, attempts integer, place bigint, wait_ms bigint, not_before_ms bigint, first_failed_ms bigint,
-        failed_ms bigint)
-    LANGUAGE sql VOLATILE SET search_path = pg_catalog, pg_temp AS $sql$
-    SELECT * FROM ${schema}.stamp_delivery_dead(p_subscription, p_id, p_turn, p_claim_xid, p_place, p_used, p_reason, p_error, false);
-$sql$;
-
 -- Queues events behind the one at p_after, like stamp_behind, and creates missing rows. If an application handles one of them
 -- through the inbox at the same time, the primary key decides. An advisory lock for each event could fill the lock table.
 -- A leased row keeps its revision, or its success would be discarded. An erased event is left to its claim, so that its payload

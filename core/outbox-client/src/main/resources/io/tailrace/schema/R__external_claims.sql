@@ -29,12 +29,6 @@ BEGIN
 END
 $sql$;
 
--- The same at any revision, for older executors.
-CREATE OR REPLACE FUNCTION ${schema}.renew_external(p_id uuid, p_token uuid, p_lease_ms bigint) RETURNS boolean
-    LANGUAGE sql VOLATILE SET search_path = pg_catalog, pg_temp AS $sql$
-    SELECT ${schema}.renew_external(p_id, 2147483647, p_token, p_lease_ms);
-$sql$;
-
 -- Turns a lease back into a claim. Returns the transaction id that the stamps need, or null if the lease is lost.
 -- Locks: advisory (commands, source, key), the row. Waits up to 5 s; other workers hold them only briefly.
 CREATE OR REPLACE FUNCTION ${schema}.end_external(

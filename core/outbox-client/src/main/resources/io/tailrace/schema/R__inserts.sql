@@ -5,15 +5,6 @@ CREATE OR REPLACE VIEW ${schema}.event_insert_time WITH (security_barrier) AS
     SELECT * FROM ${schema}.dated_event WHERE (SELECT pg_catalog.has_table_privilege(${outbox_text}::text, 'SELECT'));
 GRANT SELECT ON ${schema}.event_insert_time TO PUBLIC;
 
--- For an outbox of the form before V017. check_event does this for a lean one.
-CREATE OR REPLACE FUNCTION ${schema}.record_insert_time() RETURNS trigger
-    LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $sql$
-BEGIN
-    INSERT INTO ${schema}.dated_event VALUES (NEW.id, NEW.occurred_at, clock_timestamp());
-    RETURN NULL;
-END
-$sql$;
-
 -- An UPDATE that takes a row to another partition is a DELETE and an INSERT in the WAL, so the event would be published again.
 CREATE OR REPLACE FUNCTION ${schema}.refuse_event_move() RETURNS trigger
     LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $sql$
@@ -234,7 +225,7 @@ $sql$;
 
 -- PostgreSQL refuses UPDATE and DELETE on a table without a replica identity once any publication publishes them, and the captured
 -- tables have no primary key. A new partition does not inherit the setting, so migrations and executors call this again. Returns the
--- changed tables. V017 makes the index on id the identity of commands. It stays so unless that index is dropped, or another
+-- changed tables. A migration makes the index on id the identity of commands. It stays so unless that index is dropped, or another
 -- tool publishes their changes with a row filter, which may need any column.
 -- The identity is set before a publication needs it, or cancel_command would fail in applications' transactions until then. An event
 -- trigger could cover new partitions, but only a superuser can create one.

@@ -359,8 +359,7 @@ DECLARE
     change text;
 BEGIN
     FOR change IN
-        SELECT pg_catalog.format('GRANT EXECUTE ON FUNCTION %1$I.sync_permits(text, uuid, bigint, jsonb), %1$I.wake_limited(text), '
-                                 '%1$I.sync_permits(text, uuid, bigint, jsonb, integer), '
+        SELECT pg_catalog.format('GRANT EXECUTE ON FUNCTION %1$I.sync_permits(text, uuid, bigint, jsonb, integer), %1$I.wake_limited(text), '
                                  '%1$I.confirm_limit(text, text, text[], text, integer, boolean, integer, bigint), '
                                  '%1$I.park_flow(text, text, text, text), %1$I.forget_limits(text) TO %2$s',
                                  ${schema_text}, a.grantee::regrole)

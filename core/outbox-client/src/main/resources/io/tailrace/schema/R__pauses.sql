@@ -216,7 +216,7 @@ END
 $sql$;
 
 -- Wakes up to p_limit commands of resumed names, in order, and returns their number. Deletes unused 'missing' pauses.
--- Executors of every release call this each second, so it also does the other periodic work for commands.
+-- Executors call this each second, so it also does the other periodic work for commands.
 -- Locks: advisory, one caller at a time; the rows. Locked rows are left to the next call. Index: (hold, place).
 CREATE OR REPLACE FUNCTION ${schema}.wake_held(p_limit integer) RETURNS integer
     LANGUAGE plpgsql VOLATILE SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $sql$
@@ -229,7 +229,6 @@ BEGIN
     PERFORM ${schema}.expire_limits('commands');
     PERFORM ${schema}.expire_deleted();
     PERFORM ${schema}.apply_cancel_requests();
-    PERFORM ${schema}.expire_dedup_reservations();
     PERFORM ${schema}.expire_breakers('commands');
     woken := ${schema}.wake_resumed('commands', p_limit);
     DELETE FROM ${schema}.pause p
@@ -240,7 +239,7 @@ END
 $sql$;
 
 -- The same for events. Skips those stamped in the last two seconds: if the executor's reply reached the router after the wake-up,
--- the event would keep waiting. Also reserves the subscription's name in the inbox, because executors of every release call this
+-- the event would keep waiting. Also reserves the subscription's name in the inbox, because executors call this
 -- each second for the subscriptions that they run.
 -- Index: (subscription, hold, place).
 CREATE OR REPLACE FUNCTION ${schema}.wake_held_events(p_subscription text, p_limit integer) RETURNS integer
@@ -339,30 +338,4 @@ CREATE OR REPLACE FUNCTION ${schema}.put_off_probe(p_subscription text, p_name t
     LANGUAGE sql VOLATILE SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $sql$
     UPDATE ${schema}.pause p SET probe = NULL, probe_at = clock_timestamp() + p_after_ms * interval '1 millisecond'
         WHERE p.subscription = p_subscription AND p.name = p_name AND p.kind = 'broken';
-$sql$;
-
--- Older executors call the remaining functions, which have no subscription parameter.
-CREATE OR REPLACE FUNCTION ${schema}.held_names() RETURNS TABLE (name text, kind text, probe uuid, probe_due boolean)
-    LANGUAGE sql STABLE SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $sql$
-    SELECT h.name, h.kind, h.probe, h.probe_due FROM ${schema}.held_names('commands') h;
-$sql$;
-
-CREATE OR REPLACE FUNCTION ${schema}.hold_name(p_name text, p_kind text, p_by text, p_note text, p_probe_ms bigint) RETURNS boolean
-    LANGUAGE sql VOLATILE SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $sql$
-    SELECT ${schema}.hold_name('commands', p_name, p_kind, p_by, p_note, p_probe_ms);
-$sql$;
-
-CREATE OR REPLACE FUNCTION ${schema}.release_name(p_name text, p_kind text) RETURNS boolean
-    LANGUAGE sql VOLATILE SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $sql$
-    SELECT ${schema}.release_name('commands', p_name, p_kind);
-$sql$;
-
-CREATE OR REPLACE FUNCTION ${schema}.probe_held(p_name text, p_lease_ms bigint) RETURNS uuid
-    LANGUAGE sql VOLATILE SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $sql$
-    SELECT ${schema}.probe_held('commands', p_name, p_lease_ms);
-$sql$;
-
-CREATE OR REPLACE FUNCTION ${schema}.put_off_probe(p_name text, p_after_ms bigint) RETURNS void
-    LANGUAGE sql VOLATILE SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $sql$
-    SELECT ${schema}.put_off_probe('commands', p_name, p_after_ms);
 $sql$;

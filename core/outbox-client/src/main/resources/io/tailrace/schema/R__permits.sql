@@ -215,11 +215,3 @@ BEGIN
            AND (bool_or(s.executor <> p_executor AND s.need > s.held) OR sum(s.held) > min(s.capacity));
 END
 $sql$;
-
--- Older executors have a fixed term.
-CREATE OR REPLACE FUNCTION ${schema}.sync_permits(p_subscription text, p_executor uuid, p_generation bigint, p_asks jsonb)
-    RETURNS TABLE (bucket text, granted integer)
-    LANGUAGE sql VOLATILE SECURITY DEFINER SET search_path = pg_catalog, pg_temp SET jit = off SET enable_seqscan = off
-    SET lock_timeout = '1s' AS $sql$
-    SELECT s.bucket, s.granted FROM ${schema}.sync_permits(p_subscription, p_executor, p_generation, p_asks, 1000) s;
-$sql$;

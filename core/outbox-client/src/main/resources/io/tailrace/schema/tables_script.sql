@@ -48,8 +48,6 @@ ${schema_version}$tailrace_file$;
         -- A dump of the schema alone, such as structure.sql of Rails, has no history. Its tables show which versions it has.
         SELECT coalesce(min(t.version) FILTER (WHERE pg_catalog.to_regclass(t.name) IS NULL), max(t.version) + 1) INTO lost_below FROM (VALUES
 ${tables}) t (version, name);
-        -- No table of its own shows whether the dump has version 23, which can be applied twice.
-        lost_below := CASE lost_below WHEN 24 THEN 23 ELSE lost_below END;
         INSERT INTO ${schema}.schema_version (version, description, checksum) SELECT * FROM (VALUES
 ${versions}) v (version, description, checksum) WHERE v.version < lost_below;
         IF pg_catalog.to_regclass(pg_catalog.format('%I.message_key', ${schema_text})) IS NOT NULL THEN

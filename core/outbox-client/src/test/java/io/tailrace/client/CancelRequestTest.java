@@ -121,7 +121,7 @@ class CancelRequestTest {
     void lateRequestDoesNotCancelAReplay() throws Exception {
         assertThat(claim(worker, id)).isEqualTo("RUN");
         assertThat(COMMANDS.requestCancel(caller, id)).isEqualTo(CancelResult.REQUESTED);
-        finish("stamp_dead('%s', 0, pg_current_xact_id()::text::bigint, 1, 1, 'rejected', 'no')");
+        finish("stamp_dead('%s', 0, pg_current_xact_id()::text::bigint, 1, 1, 'rejected', 'no', false)");
         caller.commit();
 
         assertThat(value(stack, "SELECT tailrace.requeue_command('" + id + "')"))

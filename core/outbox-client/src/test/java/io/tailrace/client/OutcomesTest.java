@@ -144,7 +144,7 @@ class OutcomesTest {
         finish("requeue_command('%s')", id);
         assertThat(state(id).reason()).isEmpty();
 
-        finish("stamp_dead('%s', 999, " + XID + ", 1, 1, 'rejected', 'as the first release calls it')", id);
+        finish("stamp_dead('%s', 999, " + XID + ", 1, 1, 'rejected', 'declined', false)", id);
 
         assertThat(inserted()).containsExactly("export-failed", "export-failed");
     }

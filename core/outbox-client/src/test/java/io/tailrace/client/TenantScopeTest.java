@@ -31,18 +31,18 @@ class TenantScopeTest {
     private static final List<String> TENANTS = List.of("north", "", "a:b", "a%3Ab");
     private static final List<String> MODES = List.of("queue", "ignore", "reject", "replace");
 
-    static final String SCHEDULE = """
+    private static final String SCHEDULE = """
             SELECT outcome FROM tailrace.schedule_command('reindex', '%s', '%s', ordering_key => 'k', tenant_id => nullif('%s', ''))""";
 
-    static final String INSERT = """
+    private static final String INSERT = """
             INSERT INTO tailrace.internal_command (command_name, dedup_key, tenant_id) VALUES ('reindex', '%s', nullif('%s', ''))
             ON CONFLICT DO NOTHING RETURNING dedup_key""";
 
-    static final String PENDING = """
+    private static final String PENDING = """
             SELECT coalesce(tenant_id, '') FROM tailrace.internal_command WHERE status = 'PENDING' ORDER BY created_at""";
 
-    Stack stack;
-    Connection sql;
+    private Stack stack;
+    private Connection sql;
 
     @BeforeEach
     void open(Stack stack) throws SQLException {
@@ -64,7 +64,6 @@ class TenantScopeTest {
             }
             for (String tenant : TENANTS) {
                 assertThat(schedule(mode, mode, tenant)).isNotIn("SCHEDULED", "RUNNING");
-                expireReservations();
             }
             assertThat(rows(sql, PENDING)).isEqualTo(TENANTS);
             setStatus("COMPLETED", "true");
@@ -102,7 +101,6 @@ class TenantScopeTest {
         schedule("x", "ignore", "north");
         String replay = "SELECT tailrace.requeue_command('" + pendingOf("north") + "')";
         setStatus("DEAD", "true");
-        expireReservations();
         schedule("x", "ignore", "south");
         schedule("x", "ignore", "north");
         assertThat(rows(sql, replay)).containsExactly("DUPLICATE");
@@ -177,7 +175,6 @@ class TenantScopeTest {
             while (!writers.stream().allMatch(Future::isDone)) {
                 assertThat(rows(sql, PENDING)).doesNotHaveDuplicates();
                 rows(sql, "SELECT tailrace.cancel_command(id) FROM tailrace.internal_command WHERE status = 'PENDING'");
-                expireReservations();
             }
             for (Future<Boolean> writer : writers) {
                 writer.get();
@@ -240,7 +237,7 @@ class TenantScopeTest {
         return true;
     }
 
-    String schedule(String key, String mode, String tenant) throws SQLException {
+    private String schedule(String key, String mode, String tenant) throws SQLException {
         return rows(sql, SCHEDULE.formatted(key, mode, tenant)).get(0);
     }
 
@@ -251,16 +248,10 @@ class TenantScopeTest {
                         + "' ORDER BY created_at DESC"));
     }
 
-    void setStatus(String status, String condition) throws SQLException {
+    private void setStatus(String status, String condition) throws SQLException {
         rows(
                 sql,
                 "UPDATE tailrace.internal_command SET status = '%s' WHERE status = 'PENDING' AND %s RETURNING 1"
                         .formatted(status, condition));
-    }
-
-    /** Leaves the commands as a release without reservations has stored them. */
-    void expireReservations() throws SQLException {
-        rows(sql, "UPDATE tailrace.dedup_reservation SET reserved_at = '-infinity' RETURNING 1");
-        rows(sql, "SELECT tailrace.wake_held(1)");
     }
 }

@@ -2,7 +2,6 @@ package io.tailrace.schema;
 
 import static io.tailrace.schema.SchemaTestDatabase.rows;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tailrace.client.Command;
@@ -31,16 +30,12 @@ class CommandKeysTest {
             "INSERT INTO tailrace.internal_command_insert (id, command_name) VALUES ('" + ID
                     + "', 'a') ON CONFLICT (id) DO NOTHING RETURNING id";
 
-    private static final String KEYS =
-            "SELECT indexdef FROM pg_indexes WHERE tablename = 'internal_command' ORDER BY indexname";
-
     @Test
     void newInstallationNeedsNoMd5AndSkipsKnownIds(Stack stack) throws Exception {
         stack.execute(DISABLE_MD5);
         try (Connection connection = stack.connect()) {
             migrate(stack, connection);
 
-            assertThat(Schema.leanTablesNotice(connection, TableNames.DEFAULT)).isEmpty();
             assertDeduplicates(connection, "ü \\x \\101");
             assertDeduplicates(connection, "ü \\x A");
             assertThat(rows(connection, INSERT_ONCE)).hasSize(1);
@@ -50,52 +45,21 @@ class CommandKeysTest {
     }
 
     @Test
-    void upgradedInstallationKeepsItsKeysUntilTheyAreRebuilt(Stack stack) throws Exception {
+    void upgradeNeedsNoMd5AndKeepsTheKeys(Stack stack) throws Exception {
         try (Connection connection = stack.connect()) {
             UpgradeTest.installReleaseInUse(connection, SchemaTestDatabase.ownership(stack));
-            List<String> released = rows(connection, KEYS);
+            assertDeduplicates(connection, "before");
+            stack.execute(
+                    "INSERT INTO tailrace.internal_command (id, command_name) VALUES ('" + ID + "', 'a')", DISABLE_MD5);
+
             migrate(stack, connection);
 
-            assertThat(rows(connection, KEYS)).isEqualTo(released);
-            assertThat(Schema.leanTablesNotice(connection, TableNames.DEFAULT)).isPresent();
-            assertDeduplicates(connection, "before");
-            stack.execute("INSERT INTO tailrace.internal_command (id, command_name) VALUES ('" + ID + "', 'a')");
             assertKnownIdFails(connection);
-
-            // What an interrupted rebuild leaves behind.
-            stack.execute(
-                    "CREATE UNIQUE INDEX tailrace_command_id ON tailrace.internal_command (id)",
-                    "UPDATE pg_index SET indisvalid = false WHERE indexrelid = 'tailrace.tailrace_command_id'::regclass",
-                    DISABLE_MD5);
-            assertThat(SchemaTestDatabase.differences(stack)).isEmpty();
-            assertThat(Schema.makeTablesLean(connection, TableNames.DEFAULT, line -> {}))
-                    .isTrue();
-
-            assertThat(Schema.makeTablesLean(connection, TableNames.DEFAULT, line -> {}))
-                    .isFalse();
             assertThat(SchemaTestDatabase.differences(stack)).isEmpty();
             assertThat(rows(connection, "SELECT outcome FROM tailrace.schedule_command('a', 'before')"))
                     .containsExactly("REJECTED");
             assertDeduplicates(connection, "after");
             assertThat(rows(connection, INSERT_ONCE)).isEmpty();
-        }
-    }
-
-    @Test
-    void rebuildAdmitsAMigrationButNoSecondRebuild(Stack stack) throws Exception {
-        try (Connection connection = stack.connect();
-                Connection other = stack.connect()) {
-            Ownership ownership = SchemaTestDatabase.ownership(stack);
-            UpgradeTest.installReleaseInUse(connection, ownership);
-            migrate(stack, connection);
-            Migrator impatient = new Migrator(other, TableNames.DEFAULT, Scope.ALL, ownership, 1, line -> {});
-
-            assertThat(Schema.makeTablesLean(connection, TableNames.DEFAULT, building -> {
-                        assertThatCode(() -> impatient.migrate(Grants.NONE)).doesNotThrowAnyException();
-                        assertThatThrownBy(() -> Schema.makeTablesLean(other, TableNames.DEFAULT, line -> {}))
-                                .hasMessageContaining("another session is already rebuilding");
-                    }))
-                    .isTrue();
         }
     }
 

@@ -66,7 +66,6 @@ class ConcurrentWritersTest {
                 }
             }
             assertThat(worse).isEmpty();
-            assertThat(rows(one, "SELECT FROM tailrace.dedup_reservation")).isEmpty();
         }
     }
 
@@ -94,12 +93,8 @@ class ConcurrentWritersTest {
             try (Connection connection = stack.connect()) {
                 UpgradeTest.installReleaseInUse(
                         connection, SchemaTestDatabase.ownership(stack), UpgradeTest.FIFTH_RELEASE, false);
-                SchemaJdbc.run(connection, """
-                        SELECT tailrace.schedule_command('a', 'x', tenant_id => 'north');
-                        DELETE FROM tailrace.dedup_reservation""");
+                SchemaJdbc.run(connection, "SELECT tailrace.schedule_command('a', 'x', tenant_id => 'north')");
                 SchemaTestDatabase.migrate(stack);
-                assertThat(Schema.buildTenantIndex(connection, TableNames.DEFAULT, line -> {}))
-                        .isTrue();
             }
         } else {
             SchemaTestDatabase.migrateQuickly(stack);

@@ -45,7 +45,7 @@ class MigrationLockTest {
                     .singleElement()
                     .asString()
                     .startsWith("V007 command_halts is waiting for a lock, attempt 1 of 3: pid ");
-            assertThat(report.done()).startsWith("applied V007 command_halts").contains("applied V010 renew");
+            assertThat(report.done()).startsWith("applied V007 command_halts").contains("applied V011 command_guard");
         }
         assertThat(SchemaTestDatabase.differences(stack)).isEmpty();
     }

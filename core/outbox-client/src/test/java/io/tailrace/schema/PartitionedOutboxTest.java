@@ -138,7 +138,8 @@ class PartitionedOutboxTest {
         try (Connection connection = stack.connect()) {
             UpgradeTest.installReleaseInUse(
                     connection, SchemaTestDatabase.ownership(stack), UpgradeTest.FIRST_RELEASE, true);
-            SchemaTestDatabase.migrate(stack);
+            // Later files replace the constraint.
+            SchemaJdbc.run(connection, SqlTemplate.of(TableNames.DEFAULT).fillResource("V012__limits.sql"));
             assertThat(
                             SchemaTestDatabase.rows(
                                     connection,

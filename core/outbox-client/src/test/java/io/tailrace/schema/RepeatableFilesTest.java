@@ -27,7 +27,8 @@ class RepeatableFilesTest {
             "e4f08848f03b",
             "0162ceeb3f9b",
             "61853cbff7a1",
-            "ef554b236413");
+            "ef554b236413",
+            "1262c4ed8a15");
 
     @Test
     void changedFileRequiresNewRevision() {
@@ -40,11 +41,12 @@ class RepeatableFilesTest {
                 .hasSize(Migration.REVISION);
     }
 
+    /** Only the files that replace constraints must create the trigger for them, in the same transaction. */
     @Test
     void versionedFilesDefineNoFunctionViewOrTrigger() {
         assertThat(files(Migration.Kind.VERSIONED))
-                .allSatisfy(file ->
-                        assertThat(file.text()).doesNotContainPattern("(CREATE|REPLACE) (FUNCTION|VIEW|TRIGGER)"));
+                .allSatisfy(file -> assertThat(file.text())
+                        .doesNotContainPattern("(CREATE|REPLACE) (FUNCTION|VIEW|TRIGGER(?! tailrace_check ))"));
     }
 
     @Test

@@ -76,7 +76,7 @@ class RolesTest {
                     "List limits, or change what they count",
                     List.of(
                             "SELECT tailrace.list_limits()",
-                            "SELECT tailrace.sync_permits('commands', :id, 1, '[]')",
+                            "SELECT tailrace.sync_permits('commands', :id, 1, '[]', 1000)",
                             "SELECT tailrace.wake_limited('commands')",
                             "DELETE FROM tailrace.limit_spent")),
             Map.entry(

@@ -108,8 +108,6 @@ class RowRulesTest {
             List<String> releasedLarge = partitioned ? List.of() : largeOutcomes(connection);
 
             SchemaTestDatabase.migrate(stack);
-            assertThat(Schema.makeTablesLean(connection, TableNames.DEFAULT, line -> {}))
-                    .isTrue();
             assertThat(rows(connection, """
                     SELECT conname FROM pg_constraint WHERE contype = 'c' AND conrelid::regclass::text ~ 'outbox|internal_command'""")).containsExactly("internal_command_status_check");
 

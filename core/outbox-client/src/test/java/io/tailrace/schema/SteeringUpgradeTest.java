@@ -9,13 +9,10 @@ import io.tailrace.client.CommandState;
 import io.tailrace.client.Commands;
 import io.tailrace.client.OnDuplicate;
 import io.tailrace.client.TailraceClient;
-import io.tailrace.contract.name.TableNames;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import java.sql.Connection;
-import java.util.List;
 import java.util.UUID;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -24,8 +21,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 class SteeringUpgradeTest {
 
     private static final int RELEASE = 17;
-
-    private static final String INDEX = "tailrace_delivery_lease";
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
@@ -71,42 +66,6 @@ class SteeringUpgradeTest {
                     .containsExactly(job.toString());
         } finally {
             stack.execute("DROP OWNED BY " + role, "DROP ROLE " + role);
-        }
-    }
-
-    @Test
-    void largeInboxIsIndexedWithoutBlockingItAndNotAtAnApplicationsStart(Stack stack) throws Exception {
-        Ownership ownership = SchemaTestDatabase.ownership(stack);
-        try (Connection connection = stack.connect();
-                Connection handler = stack.connect()) {
-            UpgradeTest.installReleaseInUse(connection, ownership, RELEASE, false);
-            // One row fills a page.
-            stack.execute(
-                    "ALTER TABLE tailrace.delivery SET (fillfactor = 10)",
-                    "INSERT INTO tailrace.delivery (subscription, event_id, last_error)"
-                            + " SELECT 'a', gen_random_uuid(), repeat('x', 800) FROM generate_series(1, 4200)");
-
-            assertThat(SchemaUpdate.of(stack.namespace()).run(connection).notes())
-                    .singleElement()
-                    .asString()
-                    .contains(INDEX, "tailrace db migrate");
-            assertThat(SchemaTestDatabase.differences(stack)).isEmpty();
-
-            List<String> timeout = SchemaTestDatabase.rows(connection, "SHOW lock_timeout");
-            handler.setAutoCommit(false);
-            SchemaJdbc.run(
-                    handler, "INSERT INTO tailrace.delivery (subscription, event_id) VALUES ('a', gen_random_uuid())");
-            MigrationReport gaveUp = new Migrator(connection, TableNames.DEFAULT, Scope.ALL, ownership, 1, line -> {})
-                    .migrate(Grants.NONE);
-            assertThat(gaveUp.notes()).singleElement().asString().contains(INDEX);
-            assertThat(SchemaTestDatabase.rows(connection, "SHOW lock_timeout")).isEqualTo(timeout);
-            handler.commit();
-
-            MigrationReport built = SchemaTestDatabase.migrate(stack);
-            assertThat(built.done()).containsExactly("built index " + INDEX);
-            assertThat(built.notes()).isEmpty();
-            assertThat(SchemaShape.read(connection, TableNames.DEFAULT).definitions())
-                    .containsEntry(LeaseIndex.ELEMENT, "valid");
         }
     }
 }

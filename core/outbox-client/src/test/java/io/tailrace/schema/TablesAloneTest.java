@@ -34,12 +34,15 @@ class TablesAloneTest {
         try (EmbeddedPostgres server =
                 EmbeddedPostgres.builder().setting("wal_level", "replica").start()) {
             try (Connection admin = DriverManager.getConnection(server.jdbcUrl())) {
-                for (String sql : List.of("ROLE app LOGIN", "DATABASE one OWNER app", "DATABASE two OWNER app")) {
+                for (String sql : List.of(
+                        "ROLE app LOGIN PASSWORD '" + server.password() + "'",
+                        "DATABASE one OWNER app",
+                        "DATABASE two OWNER app")) {
                     SchemaJdbc.run(admin, "CREATE " + sql);
                 }
             }
-            try (Connection one = connect(server.jdbcUrl("one"), "app");
-                    Connection two = connect(server.jdbcUrl("two"), "app")) {
+            try (Connection one = connect(server.jdbcUrlWithPassword("one"), "app");
+                    Connection two = connect(server.jdbcUrlWithPassword("two"), "app")) {
                 SchemaJdbc.run(one, SCRIPT);
                 Schema.migrateTables(two, TableNames.DEFAULT, new Ownership("a", "a", "a"), Grants.NONE, line -> {});
 

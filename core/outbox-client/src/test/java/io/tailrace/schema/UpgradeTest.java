@@ -56,6 +56,32 @@ class UpgradeTest {
             LATEST_RELEASE,
             "0.6.0");
 
+    /** The files of release 0.1.0, in their order. */
+    private static final List<String> FIRST_FILES = List.of(
+            "V001__inbox",
+            "V001__tables",
+            "V002__claim",
+            "V003__messages",
+            "V004__holds",
+            "V005__deliveries",
+            "V006__external",
+            "V007__delivery_halts",
+            "V007__command_halts",
+            "V008__held_events",
+            "V009__deliveries_by_id",
+            "V009__commands_by_id",
+            "V010__renew",
+            "V011__delivery_guard",
+            "V011__command_guard");
+
+    /** The history of files and the functions that this build no longer has. A migration drops neither. */
+    private static final Pattern LEFTOVER = Pattern.compile("""
+            ^([2359]|10|R__dedup_reservations)\\s | FUNCTION\\stailrace[.](
+                (has_tenant_index | skips_reservation | begin_reservations | notice_tenants_keys | may_use_plain_key | reserve_dedup_key
+                    | expire_dedup_reservations | pending_commands | record_insert_time)[(]
+                | held_names[(][)] | (hold_name | release_name | probe_held | put_off_probe)[(]p_name
+                | renew_external[(]p_id\\suuid,\\sp_token | stamp_(delivery_)?dead[(][^)]*p_error\\stext[)] | sync_permits[(][^)]*jsonb[)])""", Pattern.COMMENTS);
+
     /** System property with the version of the release to record. */
     private static final String RECORD_PROPERTY = "schema.record";
 
@@ -106,9 +132,7 @@ class UpgradeTest {
             connection.setAutoCommit(true);
             Schema.migrate(connection, TableNames.DEFAULT, scope, ownership);
 
-            List<String> upgraded = dump(connection);
-            assertThat(upgraded).filteredOn(line -> !fresh.contains(line)).isEmpty();
-            assertThat(upgraded).containsExactlyInAnyOrderElementsOf(fresh);
+            assertEqualApartFromLeftovers(dump(connection), fresh);
         }
     }
 
@@ -127,9 +151,7 @@ class UpgradeTest {
             installRelease(connection, scope, version);
             SchemaJdbc.run(connection, Schema.tablesScript(TableNames.DEFAULT, Grants.NONE));
 
-            List<String> upgraded = dump(connection);
-            assertThat(upgraded).filteredOn(line -> !fresh.contains(line)).isEmpty();
-            assertThat(upgraded).containsExactlyInAnyOrderElementsOf(fresh);
+            assertEqualApartFromLeftovers(dump(connection), fresh);
         }
     }
 
@@ -152,7 +174,9 @@ class UpgradeTest {
                 SchemaTestDatabase.migrate(stack);
             }
 
-            assertThat(SchemaTestDatabase.rows(connection, damaged)).isEmpty();
+            assertThat(SchemaTestDatabase.rows(connection, damaged))
+                    .as("only a leftover, which nothing calls")
+                    .containsExactly("notice_tenants_keys");
         }
     }
 
@@ -296,21 +320,24 @@ class UpgradeTest {
             installRelease(connection, Scope.ALL, version);
             connection.setAutoCommit(true);
             String versions =
-                    "SELECT version, description, checksum FROM tailrace.schema_version WHERE NOT starts_with(description, 'R__')";
+                    "SELECT version, description, checksum FROM tailrace.schema_version WHERE NOT starts_with(description, 'R__')"
+                            + " AND version NOT IN (2, 3, 5, 9, 10, 23)";
             List<String> history = SchemaTestDatabase.rows(connection, versions);
             stack.execute("TRUNCATE tailrace.schema_version");
 
             new CopyAdoption(connection, TableNames.DEFAULT, SchemaTestDatabase.ownership(stack))
                     .restoreHistory(line -> {});
 
-            // No table shows version 23, so the migration applies it again.
-            assertThat(SchemaTestDatabase.rows(connection, versions))
-                    .containsExactlyInAnyOrderElementsOf(history.stream()
-                            .filter(row -> !row.startsWith("23|"))
-                            .toList());
+            // The query omits the versions that have no file any more, and 23, whose work version 25 repeats.
+            assertThat(SchemaTestDatabase.rows(connection, versions)).containsExactlyInAnyOrderElementsOf(history);
             assertThat(SchemaTestDatabase.migrate(stack).changed()).isTrue();
-            assertThat(SchemaTestDatabase.rows(connection, versions)).containsAll(history);
+            assertThat(SchemaTestDatabase.differences(stack)).isEmpty();
         }
+    }
+
+    private static void assertEqualApartFromLeftovers(List<String> upgraded, List<String> fresh) {
+        assertThat(upgraded).filteredOn(line -> !fresh.contains(line)).allMatch(LEFTOVER.asPredicate());
+        assertThat(upgraded).filteredOn(fresh::contains).containsExactlyInAnyOrderElementsOf(fresh);
     }
 
     private static List<String> dump(Connection connection) throws Exception {
@@ -347,16 +374,28 @@ class UpgradeTest {
         SqlTemplate template = SqlTemplate.of(TableNames.DEFAULT);
         SchemaJdbc.run(
                 connection, "CREATE SCHEMA tailrace;" + template.fill(readReleasedFile(version, "schema_version")));
-        for (Migration migration : Migration.of(scope)) {
-            if (migration.kind() != Migration.Kind.REPEATABLE && migration.version() <= version) {
-                String text = readReleasedFile(version, migration.name());
+        for (String name : FIRST_FILES) {
+            int number = Integer.parseInt(name.substring(1, 4));
+            if (number <= version && (scope == Scope.ALL || name.contains("inbox") || name.contains("deliver"))) {
+                String text = readReleasedFile(version, name);
                 SchemaJdbc.run(connection, template.fill(text));
                 SchemaJdbc.run(
                         connection,
                         "INSERT INTO tailrace.schema_version VALUES (%s, '%s', now(), '%s')"
-                                .formatted(migration.version(), migration.description(), Sha256.hex(text)));
+                                .formatted(number, name.substring(6), Sha256.hex(text)));
             }
         }
+    }
+
+    /** Installs a release as it stands after an upgrade from 0.1.0, whose indexes and constraints it keeps in a table with a row. */
+    static void installReleaseWithFirstTables(Connection connection, String release) throws Exception {
+        if (release.equals(RELEASES.get(FIRST_RELEASE))) {
+            installRelease(connection, Scope.ALL, FIRST_RELEASE);
+            return;
+        }
+        String sql = readReleasedFile(release, Scope.ALL.name())
+                .replace("-- V004 holds\n", "INSERT INTO tailrace.internal_command (command_name) VALUES ('first');\n");
+        SchemaJdbc.run(connection, InstallScript.wrapInTransaction(sql));
     }
 
     private static Path archive(String release) {

@@ -9,7 +9,6 @@ import io.tailrace.operations.replay.Replay.NewerCount;
 import io.tailrace.postgres.Sql;
 import io.tailrace.postgres.format.HeadersColumn;
 import java.sql.Array;
-import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
@@ -30,9 +29,8 @@ final class DeadCommandReader {
                 WHEN c.status <> 'DEAD' THEN c.status
                 WHEN c.xmax IN (SELECT l.transactionid FROM pg_locks l WHERE l.transactionid IS NOT NULL AND l.granted)
                     THEN 'DEAD_AND_TAKEN'
-                WHEN EXISTS (SELECT FROM unnest(${key_forms}) f (form), unnest(ARRAY['', 'tailrace.next:']) n (prefix), ${commands} p
+                WHEN EXISTS (SELECT FROM unnest(ARRAY['', 'tailrace.next:']) n (prefix), ${commands} p
                         WHERE ${has_same_key} AND p.status = 'PENDING' AND p.dedup_key IS NOT NULL
-                            AND (coalesce(p.tenant_id, '') = coalesce(c.tenant_id, '') OR starts_with(f.form, 'tailrace.all:'))
                             AND (NOT c.halts OR starts_with(c.dedup_key, 'tailrace.next:') = (n.prefix <> '')))
                     THEN 'DEAD_AND_FOLLOWED'
                 ELSE 'DEAD' END
@@ -41,20 +39,9 @@ final class DeadCommandReader {
     private static final String SELECT_NAMES_AND_HEADERS =
             "SELECT id, command_name, left(headers::text, ?) FROM ${commands} WHERE id = ANY (?)";
 
+    /** Stored commands can have the prefix {@code tailrace.tenant:}, which the index ignores. */
     private static final String PLAIN_KEY =
             "regexp_replace(c.dedup_key, '^(tailrace[.]next:)?(tailrace[.]tenant:[^:]*:)?', '')";
-
-    /** The two forms that {@code reserve_dedup_key} chooses from. That function writes, and an older schema lacks it. */
-    private static final String KEY_FORMS = "ARRAY[" + PLAIN_KEY
-            + ", 'tailrace.tenant:' || replace(replace(coalesce(c.tenant_id, ''), '%', '%25'), ':', '%3A') || ':' || "
-            + PLAIN_KEY + "]";
-
-    /** An upgraded installation indexes the dedup_key with md5 until its keys are rebuilt. */
-    private static final String HAS_MD5_INDEX =
-            "SELECT true FROM pg_index WHERE indrelid = ?::regclass AND pg_get_expr(indexprs, indrelid) LIKE '%md5%dedup_key%'";
-
-    private static final String HAS_TENANT_INDEX =
-            "SELECT true FROM pg_index WHERE indrelid = ?::regclass AND indisunique AND indisvalid AND indexprs IS NOT NULL AND indnkeyatts = 2";
 
     /** The two columns of the index of {@code V023__tenant_index.sql}, for a key and a tenant. */
     private static final String TENANT_INDEX = """
@@ -78,12 +65,10 @@ final class DeadCommandReader {
     private static final String QUERY_CANCELED = "57014";
 
     private final OperatorDatabase database;
-    private final String table;
     private final NamedSql sql;
 
     DeadCommandReader(SourceConfig source) {
         this.database = new OperatorDatabase(source);
-        this.table = source.tables().qualified(source.tables().internalCommand());
         this.sql = NamedSql.of(source.tables());
     }
 
@@ -96,26 +81,18 @@ final class DeadCommandReader {
         }
         return database.read("reading commands", connection -> {
             Array idArray = connection.createArrayOf("uuid", ids);
-            String statuses = sql.with("has_same_key", hasSameKey(connection))
-                    .with("key_forms", KEY_FORMS)
-                    .fill(SELECT_STATUSES);
+            String statuses = sql.with("has_same_key", hasSameKey()).fill(SELECT_STATUSES);
             return Sql.map(
                     connection, statuses, UUID.class, row -> CommandRowStatus.valueOf(row.getString(2)), idArray);
         });
     }
 
     /** Returns the condition in the form that the table's unique index serves. */
-    private String hasSameKey(Connection connection) throws SQLException {
-        String indexed = "sha256(decode(replace(${key}, chr(92), repeat(chr(92), 2)), 'escape'))";
-        if (Sql.isTrue(connection, HAS_TENANT_INDEX, table)) {
-            indexed = TENANT_INDEX;
-        } else if (Sql.isTrue(connection, HAS_MD5_INDEX, table)) {
-            indexed = "md5(${key})";
-        }
-        return sql.with("key", "p.dedup_key").with("tenant", "p.tenant_id").fill(indexed) + " = "
-                + sql.with("key", "(n.prefix || f.form)")
+    private String hasSameKey() {
+        return sql.with("key", "p.dedup_key").with("tenant", "p.tenant_id").fill(TENANT_INDEX) + " = "
+                + sql.with("key", "(n.prefix || " + PLAIN_KEY + ")")
                         .with("tenant", "c.tenant_id")
-                        .fill(indexed);
+                        .fill(TENANT_INDEX);
     }
 
     /**

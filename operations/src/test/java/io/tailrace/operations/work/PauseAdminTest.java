@@ -29,7 +29,7 @@ class PauseAdminTest {
         assertThat(pauses.pause("billing.charge", "other", "too late")).isFalse();
         stack.execute(
                 "INSERT INTO tailrace.internal_command (command_name, hold) VALUES ('billing.charge', 'billing.charge')",
-                "SELECT tailrace.hold_name('mail', 'broken', 'executor', 'smtp is unavailable', 1000)");
+                "SELECT tailrace.hold_name('commands', 'mail', 'broken', 'executor', 'smtp is unavailable', 1000)");
 
         assertThat(pauses.list())
                 .satisfiesExactly(

@@ -25,20 +25,6 @@ final class SchemaSteps {
     }
 
     @Option(
-            names = "--lean-tables",
-            description =
-                    "After an upgrade: make inserts and commands cheaper, let commands use ON CONFLICT (id), and deduplicate without md5(). "
-                            + "db migrate and db check of earlier releases reject the result.")
-    private boolean leanTables;
-
-    @Option(
-            names = "--tenant-index",
-            description =
-                    "After an upgrade: put the tenant into the index of deduplication keys, so that unrelated"
-                            + " transactions do not conflict. db migrate and db check of releases before 0.6 reject the result.")
-    private boolean tenantIndex;
-
-    @Option(
             names = "--unsigned-messages",
             paramLabel = "<policy>",
             description = "accept or refuse WAL messages that applications write with pg_logical_emit_message."
@@ -48,9 +34,8 @@ final class SchemaSteps {
 
     /** @throws UsageError if a step needs tables outside the scope */
     void requireWithin(Scope scope) {
-        if (scope != Scope.ALL && (leanTables || tenantIndex || unsigned != null)) {
-            throw new UsageError(
-                    "--lean-tables, --tenant-index and --unsigned-messages have no effect with --only inbox");
+        if (scope != Scope.ALL && unsigned != null) {
+            throw new UsageError("--unsigned-messages has no effect with --only inbox");
         }
     }
 
@@ -77,13 +62,6 @@ final class SchemaSteps {
     /** Runs the requested steps on a migrated schema, and returns a line for each change. */
     List<String> run(Connection connection, TableNames tables, Consumer<String> progress) throws SQLException {
         List<String> changes = new ArrayList<>();
-        // First, because it spares the lean tables one of their indexes.
-        if (tenantIndex && Schema.buildTenantIndex(connection, tables, progress)) {
-            changes.add("put the tenant into the index of deduplication keys");
-        }
-        if (leanTables && Schema.makeTablesLean(connection, tables, progress)) {
-            changes.add("converted the tables to the lean form");
-        }
         if (unsigned == Unsigned.ACCEPT && Schema.acceptUnsignedMessages(connection, tables)) {
             changes.add("unsigned messages are accepted from now on");
         }
@@ -95,12 +73,9 @@ final class SchemaSteps {
 
     /** Returns advice on the steps that a migrated schema still lacks. */
     static List<String> notices(Connection connection, TableNames tables) throws SQLException {
-        return Stream.of(
-                        Schema.leanTablesNotice(connection, tables).stream(),
-                        Schema.tenantIndexNotice(connection, tables).stream(),
+        return Stream.concat(
                         Schema.messageNotice(connection, tables).stream(),
                         SubscriberCheck.notices(connection, tables).stream())
-                .flatMap(notices -> notices)
                 .toList();
     }
 }

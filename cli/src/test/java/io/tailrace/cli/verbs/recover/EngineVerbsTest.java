@@ -44,11 +44,11 @@ class EngineVerbsTest {
                         stack.namespace(), stack.postgres().port(), stack.database(), stack.bootstrapServers()));
         CliResult migrated = runVerb(config, "db", "migrate", "--grant-insert-to", "postgres");
         assertThat(migrated.exitCode()).isZero();
-        assertThat(migrated.err()).doesNotContain("pg_logical_emit_message", "--lean-tables");
+        assertThat(migrated.err()).doesNotContain("pg_logical_emit_message");
         assertThat(runVerb(config, "db", "migrate", "--unsigned-messages", "accept")
                         .err())
                 .contains("REVOKE EXECUTE ON FUNCTION pg_logical_emit_message(");
-        assertThat(runVerb(config, "db", "migrate", "--unsigned-messages", "refuse", "--lean-tables")
+        assertThat(runVerb(config, "db", "migrate", "--unsigned-messages", "refuse")
                         .out())
                 .contains("unsigned messages are refused from now on");
         captureOneRow(stack, config);

@@ -13,34 +13,21 @@ import java.nio.file.Path;
 import java.time.Clock;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** Runs the swarm without the rest of the command proof. {@code -Dtailrace.rounds=N} sets its length. */
 @Tag("servers")
 @Tag("long")
 class SwarmRoundsTest {
 
-    /** That of an upgraded installation, which reserves its deduplication keys. */
-    private static final String RESTORE_FORMER_INDEX = """
-            DROP INDEX tailrace.tailrace_command_dedup_key;
-            CREATE UNIQUE INDEX tailrace_command_dedup_key
-                ON tailrace.internal_command (sha256(decode(replace(dedup_key, chr(92), repeat(chr(92), 2)), 'escape')))
-                WHERE status = 'PENDING' AND dedup_key IS NOT NULL""";
-
-    @ParameterizedTest
-    @ValueSource(booleans = {true, false})
-    void everyRowGetsWhatItIsOwed(boolean hasTenantIndex, @TempDir(cleanup = CleanupMode.ON_SUCCESS) Path directory)
-            throws Exception {
+    @Test
+    void everyRowGetsWhatItIsOwed(@TempDir(cleanup = CleanupMode.ON_SUCCESS) Path directory) throws Exception {
         long seed = Long.getLong("tailrace.seed", 2);
         ProofResult verdict = new ProofResult(seed);
         Consumer<String> progress = System.out::println;
         try (Testbed testbed = new Testbed(directory, progress, () -> false)) {
-            if (!hasTenantIndex) {
-                testbed.sql.execute(RESTORE_FORMER_INDEX);
-            }
             Path contracts = SwarmContracts.writeTo(directory.resolve("contracts"));
             TailraceConfig config =
                     ExecutorChildSettings.routerConfig(testbed.childSettings(), directory.resolve("router"), contracts);

@@ -101,10 +101,6 @@ class RollingUpgradeTest {
             replacer.replace(PipelineStage.ENGINE, release);
             replacer.replace(PipelineStage.ROUTER, current);
             replacer.replace(PipelineStage.ROUTER, release);
-            // Parts from before 0.6.0 thus run with the former index, during its replacement, and afterwards.
-            pipeline.run("db migrate --tenant-index");
-            assertThat(app.queryString("SELECT pg_get_indexdef('tailrace.tailrace_command_dedup_key'::regclass)"))
-                    .contains("tenant_id");
             replacer.replace(PipelineStage.EXECUTOR, current);
             replacer.replace(PipelineStage.ENGINE, current);
             replacer.replace(PipelineStage.EXECUTOR, release);

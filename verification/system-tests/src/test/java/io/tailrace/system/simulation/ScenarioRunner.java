@@ -23,7 +23,6 @@ final class ScenarioRunner implements AutoCloseable {
     private final SimulatedSessions sessions;
     private final List<Connection> connections = new ArrayList<>();
     private final Path directory;
-    private boolean hasTenantIndex = true;
 
     /** The database must be empty. */
     ScenarioRunner(Stack stack) throws SQLException, IOException {
@@ -49,15 +48,6 @@ final class ScenarioRunner implements AutoCloseable {
         Connection connection = DriverManager.getConnection(url);
         connections.add(connection);
         return new SimulatedDatabase(connection);
-    }
-
-    /** Chooses the form of the command table for the following scenarios. */
-    void setIndex(boolean hasTenant) throws SQLException {
-        if (hasTenant != hasTenantIndex) {
-            sessions.clear();
-            sessions.observer().setIndex(hasTenant);
-            hasTenantIndex = hasTenant;
-        }
     }
 
     /** Runs a scenario and returns the first violation, or null if there is none. */

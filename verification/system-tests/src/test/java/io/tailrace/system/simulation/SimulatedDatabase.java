@@ -4,7 +4,6 @@ import io.tailrace.contract.name.TableNames;
 import io.tailrace.schema.Ownership;
 import io.tailrace.schema.Schema;
 import io.tailrace.schema.Scope;
-import io.tailrace.testkit.FormerIndex;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -97,7 +96,7 @@ final class SimulatedDatabase {
 
     private static final String CLEAR = """
             DELETE FROM tailrace.internal_command; DELETE FROM tailrace.delivery; DELETE FROM tailrace.pause; DELETE FROM sim.log;
-            DELETE FROM tailrace.deleted_command; DELETE FROM tailrace.cancel_request; DELETE FROM tailrace.dedup_reservation;
+            DELETE FROM tailrace.deleted_command; DELETE FROM tailrace.cancel_request;
             SELECT tailrace.forget_limits(subscription) FROM tailrace.limit_rule;
             SELECT setval('sim.ids', 1)""";
 
@@ -216,21 +215,9 @@ final class SimulatedDatabase {
             connection.setAutoCommit(true);
             execute("VACUUM (TRUNCATE false) tailrace.internal_command, tailrace.delivery, tailrace.pause, sim.log,"
                     + " tailrace.deleted_command, tailrace.limit_rule, tailrace.limit_backlog, tailrace.limit_woken,"
-                    + " tailrace.cancel_request, tailrace.dedup_reservation");
+                    + " tailrace.cancel_request");
             connection.setAutoCommit(false);
         }
-    }
-
-    /** Gives the table the index of a new installation, or that of an upgraded one. No transaction may be open. */
-    void setIndex(boolean hasTenant) throws SQLException {
-        connection.setAutoCommit(true);
-        if (hasTenant) {
-            Schema.buildTenantIndex(connection, TableNames.DEFAULT, line -> {});
-        } else {
-            // With the reservations begun, so that no scenario depends on an earlier one.
-            execute(FormerIndex.RESTORE, "SELECT setval('tailrace.dedup_switch', 0)");
-        }
-        connection.setAutoCommit(false);
     }
 
     private void execute(String... statements) throws SQLException {

@@ -53,8 +53,6 @@ class SimulationTest {
     }
 
     private static void runSeed(ScenarioRunner runner, long seed) throws SQLException {
-        // Every other hundred seeds run on the table of an upgraded installation.
-        runner.setIndex(seed / 100 % 2 == 0);
         SimulationScenario scenario = ScenarioGenerator.of(seed);
         GuaranteeViolation violation;
         try {

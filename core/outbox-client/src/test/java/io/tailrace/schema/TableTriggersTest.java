@@ -12,16 +12,9 @@ import java.sql.SQLException;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Tests the step to the lean tables, and what keeps their triggers in force. {@link RowRulesTest} tests the rules. */
+/** Tests what keeps the triggers and the replica identity of the captured tables in force. {@link RowRulesTest} tests the rules. */
 @RealParts
-class LeanTablesTest {
-
-    private static final String CONSTRAINTS = """
-            SELECT conrelid::regclass, conname, pg_get_constraintdef(oid) FROM pg_constraint
-            WHERE contype IN ('c', 'x') AND conrelid::regclass::text ~ 'outbox|internal_command' ORDER BY 1, 2""";
-
-    private static final String IDENTITY =
-            "SELECT relreplident FROM pg_class WHERE oid = 'tailrace.internal_command'::regclass";
+class TableTriggersTest {
 
     private static final String COMPLETE =
             "UPDATE tailrace.internal_command SET status = 'COMPLETED', completed_at = now()";
@@ -30,57 +23,6 @@ class LeanTablesTest {
     private static final String PATH_FREE_WORDS =
             " BEGIN END IF THEN RETURN PERFORM INSERT INTO VALUES IS NOT NULL AND OR"
                     + " NEW TG_OP TG_TABLE_SCHEMA TG_TABLE_NAME greatest interval RAISE SQLSTATE USING true :: :=";
-
-    @Test
-    void upgradeKeepsTheReleasedFormUntilTheStep(Stack stack) throws Exception {
-        try (Connection connection = stack.connect()) {
-            UpgradeTest.installReleaseInUse(
-                    connection, SchemaTestDatabase.ownership(stack), UpgradeTest.SECOND_RELEASE, false);
-            stack.execute("ALTER TABLE tailrace.outbox ADD CONSTRAINT own CHECK (length(tenant_id) <= 8)");
-            List<String> released = rows(connection, CONSTRAINTS);
-            SchemaTestDatabase.migrate(stack);
-            assertThat(rows(connection, CONSTRAINTS)).isEqualTo(released);
-            assertThat(rows(connection, IDENTITY)).containsExactly("f");
-            assertThat(SchemaTestDatabase.differences(stack)).isEmpty();
-
-            connection.setAutoCommit(false);
-            SchemaJdbc.run(connection, "ALTER TABLE tailrace.outbox DROP CONSTRAINT outbox_user_id_check");
-            assertThat(Schema.differences(connection, TableNames.DEFAULT))
-                    .singleElement()
-                    .asString()
-                    .contains("length(user_id)");
-            connection.rollback();
-            connection.setAutoCommit(true);
-
-            // What a crash between the parts of the step leaves behind.
-            CommandKeys.rebuild(connection, TableNames.DEFAULT, line -> {});
-            assertThat(Schema.leanTablesNotice(connection, TableNames.DEFAULT).orElseThrow())
-                    .contains("--lean-tables");
-            assertThat(Schema.makeTablesLean(connection, TableNames.DEFAULT, line -> {}))
-                    .isTrue();
-
-            assertThat(Schema.leanTablesNotice(connection, TableNames.DEFAULT)).isEmpty();
-            assertThat(SchemaTestDatabase.differences(stack)).isEmpty();
-            assertThat(rows(connection, IDENTITY)).containsExactly("i");
-            assertThat(rows(connection, CONSTRAINTS)).hasSize(2).anyMatch(line -> line.contains("|own|"));
-        }
-    }
-
-    @Test
-    void stepKeepsTheFullIdentityForAnotherToolsPublication(Stack stack) throws Exception {
-        try (Connection connection = stack.connect()) {
-            UpgradeTest.installReleaseInUse(connection, SchemaTestDatabase.ownership(stack));
-            SchemaTestDatabase.migrate(stack);
-            stack.execute(
-                    "CREATE PUBLICATION other FOR TABLE tailrace.internal_command WHERE (command_name = 'a')",
-                    "INSERT INTO tailrace.internal_command (command_name) VALUES ('a')");
-            Schema.makeTablesLean(connection, TableNames.DEFAULT, line -> {});
-
-            stack.execute(COMPLETE);
-            assertThat(rows(connection, IDENTITY)).containsExactly("f");
-            assertThat(Schema.leanTablesNotice(connection, TableNames.DEFAULT)).isEmpty();
-        }
-    }
 
     @Test
     void completingAndPurgingWriteNoPayloadAndCallNoTrigger(Stack stack) throws Exception {

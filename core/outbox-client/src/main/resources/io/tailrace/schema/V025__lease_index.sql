@@ -1,0 +1,15 @@
+-- Builds the index that V020 left out of a large inbox, in place of a half-built one. The build blocks the inbox's writers. So above
+-- 256 MiB this file fails with SQLSTATE TR025, and "tailrace db migrate" builds the index concurrently and applies the file again.
+DO $sql$
+BEGIN
+    IF EXISTS (SELECT FROM pg_catalog.pg_index i WHERE i.indisvalid
+            AND i.indexrelid = pg_catalog.to_regclass(pg_catalog.format('%I.tailrace_delivery_lease', ${schema_text}))) THEN
+        RETURN;
+    ELSIF pg_catalog.pg_relation_size(${delivery_text}::regclass) > 256 * 1024 * 1024 THEN
+        RAISE SQLSTATE 'TR025' USING MESSAGE = pg_catalog.format('%s needs a new index, and is too large to be locked during the build. '
+            'Fix: first run tailrace db migrate, which builds the index while the table is in use', ${delivery_text}::regclass);
+    END IF;
+    DROP INDEX IF EXISTS ${schema}.tailrace_delivery_lease;
+    CREATE INDEX tailrace_delivery_lease ON ${schema}.delivery (subscription, source, ordering_key) WHERE claimed_until IS NOT NULL;
+END
+$sql$;
