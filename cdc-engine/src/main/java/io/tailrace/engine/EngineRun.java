@@ -345,7 +345,7 @@ final class EngineRun {
         progress.onRunStart();
         // A configured poll interval replaces the publisher's pauses.
         WalStream.ChangeSink withoutPauses = changes -> batchPublisher.accept(changes);
-        WalStream.ChangeSink sink = config.engine().pacesCommits() ? batchPublisher : withoutPauses;
+        WalStream.ChangeSink sink = config.engine().pollInterval().isEmpty() ? batchPublisher : withoutPauses;
         WalStream walStream = new WalStream(batchPublisher::committed, facts.tables(), settings, sink);
         stream = walStream;
         var _ = walStream.ended().thenAccept(cause -> ended.complete(FailureMessages.describe(cause)));

@@ -5,38 +5,28 @@ import static org.awaitility.Awaitility.await;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tailrace.contract.Health;
-import io.tailrace.contract.config.DeadLetterPolicy;
-import io.tailrace.contract.config.EngineConfig;
-import io.tailrace.contract.config.ExecutorConfig;
-import io.tailrace.contract.config.HttpConfig;
+import io.tailrace.contract.config.ConfigReader;
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.config.OutboxConfig;
-import io.tailrace.contract.config.RouterConfig;
-import io.tailrace.contract.config.RoutesConfig;
 import io.tailrace.contract.config.Secret;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.contract.config.TopicsConfig;
 import io.tailrace.contract.name.Namespace;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.OutboxMode;
-import io.tailrace.contract.retry.RetryPolicy;
-import io.tailrace.contract.route.OnDeadLetter;
 import io.tailrace.engine.publish.BatchListener;
 import io.tailrace.schema.Ownership;
 import io.tailrace.schema.Schema;
 import io.tailrace.schema.SchemaUpdate;
 import io.tailrace.schema.Scope;
 import io.tailrace.testkit.Stack;
-import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Clock;
 import java.time.Duration;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -120,41 +110,36 @@ final class EngineFixture implements AutoCloseable {
 
     static TailraceConfig config(
             String namespace, String database, int port, String bootstrapServers, TableNames tables, int maxBatchSize) {
-        return new TailraceConfig(
-                new Namespace(namespace),
-                new SourceConfig("127.0.0.1", port, database, "postgres", Secret.of(""), "disable", tables),
-                new KafkaConfig(bootstrapServers, Map.of()),
-                new TopicsConfig(3, 1, 1, true, 1_048_576, Duration.ofDays(14), false),
-                new EngineConfig(
-                        Duration.ofMillis(10),
-                        maxBatchSize,
-                        4 * maxBatchSize,
-                        64L << 20,
-                        Duration.ofSeconds(1),
-                        Duration.ofSeconds(5),
-                        true),
-                new RouterConfig(
-                        new RoutesConfig(RoutesConfig.Default.CONTEXT, List.of()),
-                        RetryPolicy.EVENTS,
-                        Duration.ofMillis(20),
-                        1,
-                        Path.of("unused"),
-                        "unused",
-                        false,
-                        false),
-                new ExecutorConfig(
-                        1,
-                        RetryPolicy.COMMANDS,
-                        Map.of(),
-                        Duration.ofSeconds(60),
-                        ExecutorConfig.MissingHandler.DEAD,
-                        Duration.ofSeconds(5),
-                        Map.of(),
-                        ExecutorConfig.EXTERNAL_LEASE,
-                        Map.of(),
-                        DeadLetterPolicy.of(OnDeadLetter.AUTO),
-                        Duration.ZERO),
-                new HttpConfig(false, "127.0.0.1", 0));
+        return ConfigReader.readOrThrow(Map.of(
+                        "namespace", namespace,
+                        "source", Map.of("database", "shop", "user", "tailrace", "sslmode", "disable"),
+                        "kafka", Map.of("bootstrap-servers", "nowhere:9092"),
+                        "topics",
+                                Map.of(
+                                        "partitions",
+                                        3,
+                                        "replication",
+                                        1,
+                                        "min-insync-replicas",
+                                        1,
+                                        "raw-retention",
+                                        "14d",
+                                        "history",
+                                        false),
+                        "engine",
+                                Map.of(
+                                        "max-batch-size",
+                                        maxBatchSize,
+                                        "max-queue-size",
+                                        4 * maxBatchSize,
+                                        "heartbeat-interval",
+                                        "1s"),
+                        "router",
+                                Map.of("commit-interval", "20ms", "state-directory", "unused", "instance-id", "unused"),
+                        "executor", Map.of("workers", 1, "stop-timeout", "5s", "on-missing-handler", "dead"),
+                        "http", Map.of("enabled", false, "port", 0)))
+                .of(new SourceConfig("127.0.0.1", port, database, "postgres", Secret.of(""), "disable", tables))
+                .with(new KafkaConfig(bootstrapServers, Map.of()));
     }
 
     EngineFixture started() {

@@ -2,7 +2,6 @@ package io.tailrace.executor;
 
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.contract.config.WebhookSettings;
 import io.tailrace.executor.endpoint.Endpoints;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.handler.SeparateTransactions;
@@ -25,10 +24,11 @@ public final class ExecutorChecks {
     /** Returns independent checks. Each throws {@link StartRefused} on failure. */
     public static List<Runnable> of(TailraceConfig config, Handlers handlers, Clock clock) {
         List<Runnable> checks = new ArrayList<>();
-        WebhookSettings.ofCommands(config)
+        config.executor()
+                .webhooks()
                 .forEach((name, webhook) -> checks.add(
                         () -> WebhookHandler.addTo(handlers, Map.of(name, webhook), new Endpoints(), clock)));
-        WebhookSettings.ofSubscriptions(config)
+        config.subscriptionWebhooks()
                 .forEach((name, webhook) -> checks.add(
                         () -> WebhookHandler.ofSubscription(name, webhook, handlers, new Endpoints(), clock)));
         checks.add(() -> requireConfigured(DeclaredSettings.apply(config, handlers), handlers));

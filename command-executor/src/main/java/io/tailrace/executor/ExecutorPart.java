@@ -10,7 +10,6 @@ import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.RedactConfig;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.contract.config.WebhookSettings;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.executor.consumer.CommandTopics;
 import io.tailrace.executor.consumer.ConsumerSpec;
@@ -199,9 +198,9 @@ public final class ExecutorPart implements Part {
     private void open() {
         KafkaPropertiesValidator.requireValid(config.kafka());
         clients = SharedKafka.hold(config.kafka());
-        handlers = WebhookHandler.addTo(handlers, WebhookSettings.ofCommands(config), endpoints, clock);
+        handlers = WebhookHandler.addTo(handlers, config.executor().webhooks(), endpoints, clock);
         Map<String, ExternalHandler> webhooks = new HashMap<>();
-        WebhookSettings.ofSubscriptions(config)
+        config.subscriptionWebhooks()
                 .forEach((name, webhook) ->
                         webhooks.put(name, WebhookHandler.ofSubscription(name, webhook, handlers, endpoints, clock)));
         endpoints

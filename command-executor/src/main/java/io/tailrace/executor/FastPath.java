@@ -2,10 +2,8 @@ package io.tailrace.executor;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import io.tailrace.contract.SafeText;
-import io.tailrace.contract.config.ContractsConfig;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.contract.config.WebhookSettings;
 import io.tailrace.contract.format.Contracts;
 import io.tailrace.contract.name.NamePattern;
 import io.tailrace.contract.name.RowName;
@@ -129,7 +127,7 @@ public final class FastPath implements AutoCloseable {
                 .orElseThrow(
                         () -> new IllegalArgumentException("there is no subscription '%s', the configuration has %s"
                                 .formatted(subscription, config.subscriptionNames())));
-        if (WebhookSettings.ofSubscriptions(config).containsKey(subscription)) {
+        if (this.subscription.webhook().isPresent()) {
             throw new IllegalArgumentException(
                     "subscription '%s' has a webhook, and the fast path runs only Java handlers"
                             .formatted(subscription));
@@ -146,7 +144,7 @@ public final class FastPath implements AutoCloseable {
         this.outbox = new OutboxReader(config.source().tables());
         this.pauseTable = new PauseTable(config.source().tables(), subscription);
         this.limits = new LimitRules(config.limits(), subscription);
-        this.contracts = ContractsConfig.of(configured).contracts();
+        this.contracts = configured.contracts().contracts();
         Channel channel = Channel.of(
                 config,
                 new ChannelHandlers(subscription, handlers),

@@ -61,7 +61,7 @@ class DeclaredSettingsTest {
     @Test
     void entryBuiltInCodeWinsAsAWhole() {
         SubscriptionConfig billing = new SubscriptionConfig("billing", List.of("sales.*"));
-        TailraceConfig config = DeclaredSettings.apply(inCode().subscribing(List.of(billing)), HANDLERS);
+        TailraceConfig config = DeclaredSettings.apply(read(Map.of()).subscribing(List.of(billing)), HANDLERS);
 
         assertThat(config.subscriptions()).containsExactly(billing);
         assertThat(config.limits()).map(LimitConfig::describe).containsExactly("max-running 3, rate 5/s");
@@ -75,7 +75,7 @@ class DeclaredSettingsTest {
                 .declare(List.of("topics", "partitions"), "1")
                 .build();
 
-        assertThatThrownBy(() -> DeclaredSettings.apply(inCode(), handlers))
+        assertThatThrownBy(() -> DeclaredSettings.apply(read(Map.of()), handlers))
                 .isInstanceOf(StartRefused.class)
                 .hasMessageContainingAll(
                         "subscriptions.billing.workers: must be 1 to 1000",
@@ -127,19 +127,6 @@ class DeclaredSettingsTest {
     private static Handlers.Builder handling(String subscription, String pattern) {
         return Handlers.builder()
                 .add(EventHandler.of(subscription, pattern, String.class, (text, event) -> Result.success()));
-    }
-
-    private static TailraceConfig inCode() {
-        TailraceConfig parts = read(Map.of());
-        return new TailraceConfig(
-                parts.namespace(),
-                parts.source(),
-                parts.kafka(),
-                parts.topics(),
-                parts.engine(),
-                parts.router(),
-                parts.executor(),
-                parts.http());
     }
 
     private static TailraceConfig read(Map<String, ?> sections) {

@@ -1,25 +1,20 @@
 package io.tailrace.executor;
 
+import io.tailrace.contract.config.ConfigReader;
 import io.tailrace.contract.config.DeadLetterPolicy;
-import io.tailrace.contract.config.EngineConfig;
 import io.tailrace.contract.config.ExecutorConfig;
 import io.tailrace.contract.config.ExecutorConfig.MissingHandler;
-import io.tailrace.contract.config.HttpConfig;
 import io.tailrace.contract.config.KafkaConfig;
-import io.tailrace.contract.config.RouterConfig;
-import io.tailrace.contract.config.RoutesConfig;
 import io.tailrace.contract.config.Secret;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.contract.config.TopicsConfig;
-import io.tailrace.contract.name.Namespace;
+import io.tailrace.contract.config.WebhookConfig;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.retry.RetryPolicy;
 import io.tailrace.contract.route.OnDeadLetter;
-import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /** Builds executor test configurations with two partitions and short timeouts. */
 public final class ExecutorTestConfigs {
@@ -38,26 +33,46 @@ public final class ExecutorTestConfigs {
 
     public static TailraceConfig of(
             String namespace, int postgresPort, String database, String kafka, ExecutorConfig executor) {
-        return new TailraceConfig(
-                new Namespace(namespace),
-                new SourceConfig(
-                        "127.0.0.1", postgresPort, database, "postgres", Secret.of(""), "disable", TableNames.DEFAULT),
+        return ConfigReader.readOrThrow(Map.of(
+                        "namespace", namespace,
+                        "source", Map.of("database", "shop", "user", "tailrace", "sslmode", "disable"),
+                        "kafka", Map.of("bootstrap-servers", "nowhere:9092"),
+                        "topics",
+                                Map.of(
+                                        "partitions",
+                                        2,
+                                        "replication",
+                                        1,
+                                        "min-insync-replicas",
+                                        1,
+                                        "raw-retention",
+                                        "14d",
+                                        "history",
+                                        false),
+                        "engine",
+                                Map.of(
+                                        "poll-interval",
+                                        "10ms",
+                                        "max-batch-size",
+                                        100,
+                                        "max-queue-size",
+                                        1000,
+                                        "max-queue-bytes",
+                                        "16MiB"),
+                        "router",
+                                Map.of(
+                                        "commit-interval",
+                                        "20ms",
+                                        "state-directory",
+                                        "target/state",
+                                        "instance-id",
+                                        "test"),
+                        "http", Map.of("enabled", false, "port", 0)))
+                .of(new SourceConfig(
+                        "127.0.0.1", postgresPort, database, "postgres", Secret.of(""), "disable", TableNames.DEFAULT))
                 // Short enough to detect a killed member quickly, long enough for an overloaded machine.
-                new KafkaConfig(kafka, Map.of("session.timeout.ms", "3000", "heartbeat.interval.ms", "500")),
-                new TopicsConfig(2, 1, 1, true, 1 << 20, Duration.ofDays(14), false),
-                new EngineConfig(
-                        Duration.ofMillis(10), 100, 1000, 1 << 24, Duration.ofSeconds(5), Duration.ofSeconds(5), false),
-                new RouterConfig(
-                        new RoutesConfig(RoutesConfig.Default.CONTEXT, List.of()),
-                        RetryPolicy.EVENTS,
-                        Duration.ofMillis(20),
-                        1,
-                        Path.of("target", "state"),
-                        "test",
-                        false,
-                        false),
-                executor,
-                new HttpConfig(false, "127.0.0.1", 0));
+                .with(new KafkaConfig(kafka, Map.of("session.timeout.ms", "3000", "heartbeat.interval.ms", "500")))
+                .with(executor);
     }
 
     /** Returns settings with fast retries, in which the treatment of a missing handler applies at once. */
@@ -74,5 +89,26 @@ public final class ExecutorTestConfigs {
                 Map.of(),
                 DeadLetterPolicy.of(OnDeadLetter.AUTO),
                 Duration.ZERO);
+    }
+
+    /** Returns an unsigned webhook of the command {@code billing.notify}. */
+    public static WebhookConfig webhook(
+            Secret url,
+            Duration timeout,
+            Duration connectTimeout,
+            Duration retryAfter,
+            boolean allowPrivate,
+            Map<String, Secret> headers) {
+        return new WebhookConfig(
+                "executor.webhooks.billing.notify",
+                url,
+                timeout,
+                connectTimeout,
+                retryAfter,
+                allowPrivate,
+                headers,
+                Optional.empty(),
+                allowPrivate,
+                WebhookConfig.ServerErrors.FAIL);
     }
 }

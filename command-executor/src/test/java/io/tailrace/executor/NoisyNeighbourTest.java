@@ -124,7 +124,7 @@ class NoisyNeighbourTest {
     void timeoutsOfOneTenantOpenOnlyItsOwnBreaker(Stack stack) throws Exception {
         try (StubHttpServer receiver = new StubHttpServer(number -> exchange -> released.await())) {
             Duration second = Duration.ofSeconds(1);
-            WebhookConfig hook = new WebhookConfig(
+            WebhookConfig hook = ExecutorTestConfigs.webhook(
                     Secret.of(receiver.url()), Duration.ofMillis(150), second, second, true, Map.of());
             ExecutorConfig config =
                     ExecutorTestConfigs.withTimeout(second).with(Duration.ofMinutes(1), Map.of("call", hook));

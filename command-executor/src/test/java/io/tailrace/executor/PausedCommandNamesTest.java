@@ -224,7 +224,8 @@ class PausedCommandNamesTest {
             old.close();
 
             Duration minute = Duration.ofMinutes(1);
-            WebhookConfig hook = new WebhookConfig(Secret.of(endpoint.url()), minute, minute, minute, true, Map.of());
+            WebhookConfig hook =
+                    ExecutorTestConfigs.webhook(Secret.of(endpoint.url()), minute, minute, minute, true, Map.of());
             SimpleMeterRegistry meters = new SimpleMeterRegistry();
             shop.executor(
                     shop.config.with(waiting.with(minute, Map.of("shop.*", hook))),

@@ -347,7 +347,7 @@ class WebhookTest {
                         number == 1 ? exchange -> new CountDownLatch(1).await() : StubHttpServer.status(204));
                 ExecutorFixture shop = ExecutorFixture.open(
                         stack,
-                        executor(new WebhookConfig(
+                        executor(ExecutorTestConfigs.webhook(
                                 Secret.of(dependency.url()), hour, Duration.ofMinutes(1), hour, true, Map.of())))) {
             CommandExecutor stopping = shop.executor();
             UUID id = shop.sendDue(NAME, "k");
@@ -436,11 +436,12 @@ class WebhookTest {
     }
 
     private static WebhookConfig withTimeout(String url, Duration timeout) {
-        return new WebhookConfig(Secret.of(url), timeout, Duration.ofMinutes(1), Duration.ofHours(1), true, Map.of());
+        return ExecutorTestConfigs.webhook(
+                Secret.of(url), timeout, Duration.ofMinutes(1), Duration.ofHours(1), true, Map.of());
     }
 
     private static WebhookConfig hook(String url, boolean allowPrivate) {
-        return new WebhookConfig(
+        return ExecutorTestConfigs.webhook(
                 Secret.of(url),
                 Duration.ofSeconds(5),
                 Duration.ofSeconds(5),

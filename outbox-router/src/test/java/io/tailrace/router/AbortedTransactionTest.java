@@ -28,6 +28,7 @@ import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -163,7 +164,7 @@ class AbortedTransactionTest {
         Path directory = state.resolve(id);
         TailraceConfig config = RouterTestConfigs.of(
                         stack.namespace(), stack.bootstrapServers(), PARTITIONS, routes, TestRouters.RETRY, directory)
-                .with(new RouterConfig(routes, TestRouters.RETRY, commitInterval, 1, directory, id, false, false))
+                .with(new RouterConfig(routes, TestRouters.RETRY, Optional.of(commitInterval), 1, directory, id, false))
                 .with(new KafkaConfig(
                         stack.bootstrapServers(),
                         Map.of(

@@ -27,6 +27,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Random;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
@@ -194,11 +195,10 @@ class RouterFaultsTest {
         return new RouterConfig(
                 router.routes(),
                 router.retry(),
-                router.commitInterval(),
+                Optional.of(Duration.ofMillis(20)),
                 router.threads(),
                 directory,
                 instance,
-                false,
                 false);
     }
 

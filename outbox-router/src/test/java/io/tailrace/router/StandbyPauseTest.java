@@ -14,6 +14,7 @@ import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.MemberDescription;
@@ -88,7 +89,7 @@ class StandbyPauseTest {
                 TestRouters.config(stack.namespace(), stack.bootstrapServers(), directory, TestRouters.RETRY, true);
         RouterConfig shared = config.router();
         RouterConfig own = new RouterConfig(
-                shared.routes(), shared.retry(), shared.commitInterval(), 1, directory, id, false, false);
+                shared.routes(), shared.retry(), Optional.of(Duration.ofMillis(20)), 1, directory, id, false);
         OutboxRouter router = new OutboxRouter(config.with(own), new SimpleMeterRegistry(), Clock.systemUTC());
         router.start();
         return router;

@@ -14,6 +14,7 @@ import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
@@ -75,11 +76,10 @@ class SubscriptionRolloutTest {
         RouterConfig instanceConfig = new RouterConfig(
                 router.routes(),
                 router.retry(),
-                router.commitInterval(),
+                Optional.of(Duration.ofMillis(20)),
                 router.threads(),
                 state.resolve(instance),
                 instance,
-                false,
                 false);
         TailraceConfig fullConfig = config.with(new KafkaConfig(
                         stack.bootstrapServers(), Map.of("session.timeout.ms", "6000", "heartbeat.interval.ms", "500")))

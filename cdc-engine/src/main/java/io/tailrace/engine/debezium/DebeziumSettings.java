@@ -9,6 +9,7 @@ import io.tailrace.engine.source.SynchronousStandbys;
 import io.tailrace.postgres.SessionPurpose;
 import io.tailrace.postgres.SessionSettings;
 import io.tailrace.postgres.Sessions;
+import java.time.Duration;
 import java.util.Properties;
 import java.util.Set;
 import java.util.regex.Pattern;
@@ -152,7 +153,7 @@ public final class DebeziumSettings {
         settings.setProperty("poll.interval.ms", "1");
         settings.setProperty(
                 LINGER_OPTION,
-                Long.toString(engine.pacesCommits() ? 0 : engine.pollInterval().toMillis()));
+                Long.toString(engine.pollInterval().orElse(Duration.ZERO).toMillis()));
         settings.setProperty("max.batch.size", Integer.toString(engine.maxBatchSize()));
         settings.setProperty("max.queue.size", Integer.toString(engine.maxQueueSize()));
         settings.setProperty("max.queue.size.in.bytes", Long.toString(engine.maxQueueBytes()));

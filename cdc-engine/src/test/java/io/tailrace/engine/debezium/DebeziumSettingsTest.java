@@ -9,6 +9,7 @@ import io.tailrace.contract.config.Secret;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.name.TableNames;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.Properties;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -17,7 +18,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class DebeziumSettingsTest {
 
     private static final EngineConfig ENGINE = new EngineConfig(
-            Duration.ofMillis(10), 4_096, 16_384, 64L << 20, Duration.ofSeconds(1), Duration.ofSeconds(5), false);
+            Optional.of(Duration.ofMillis(10)), 4_096, 16_384, 64L << 20, Duration.ofSeconds(1), Duration.ofSeconds(5));
 
     @ParameterizedTest
     @CsvSource({"::1, shop, source.host", "'a,b', shop, source.host", "db.example, shop+eu, source.database"})

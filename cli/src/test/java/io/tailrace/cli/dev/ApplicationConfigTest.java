@@ -2,7 +2,6 @@ package io.tailrace.cli.dev;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.contract.config.ContractsConfig;
 import io.tailrace.contract.format.Contract;
 import io.tailrace.runtime.config.ConfigFile;
 import java.io.IOException;
@@ -25,7 +24,7 @@ class ApplicationConfigTest {
                      "x-contract-files": {"%s": "%s", "types/any.json": "%s"}}
                     """.formatted(file, base64("{\"$ref\": \"types/any.json\"}"), base64("{}")));
 
-            assertThat(ContractsConfig.of(ConfigFile.read(config)).contracts().all())
+            assertThat(ConfigFile.read(config).contracts().contracts().all())
                     .map(Contract::file)
                     .containsExactly(file);
         }

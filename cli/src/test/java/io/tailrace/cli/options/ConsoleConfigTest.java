@@ -27,8 +27,7 @@ class ConsoleConfigTest {
     @Test
     void isOffLocalAndReadOnlyByDefault() {
         assertThat(ConfigFile.read("test", BASE).console())
-                .isEqualTo(new ConsoleConfig(false, "127.0.0.1", 9480, true, false, Map.of()))
-                .isEqualTo(ConsoleConfig.byDefault());
+                .isEqualTo(new ConsoleConfig(false, "127.0.0.1", 9480, true, false, Map.of()));
     }
 
     @Test

@@ -109,6 +109,34 @@ class ConfigReloaderTest {
         }
     }
 
+    @Test
+    void namesAnAddedInbound() throws Exception {
+        Path file = write("sales");
+        try (ConfigReloader reloader = reloader(file, NEVER)) {
+            Files.writeString(file, text("sales") + "inbound: {crm: {topics: leads}}\n");
+            reloader.requestReload();
+            assertThat(next(logged)).startsWith("WARN").endsWith("restart: sections=[inbound]");
+        }
+    }
+
+    @Test
+    void aRotatedSecretOfAWebhookNeedsNoRestart() throws Exception {
+        Path secret = Files.writeString(directory.resolve("secret"), "whsec_" + "A".repeat(32));
+        String webhooks = """
+                executor: {webhooks: {a: {url: 'https://hooks.invalid', secret: '${file:%1$s}'}}}
+                subscriptions: {crm: {events: [a.b], webhook: {url: 'https://hooks.invalid', secret: '${file:%1$s}'}}}
+                """.formatted(secret);
+        Path file = Files.writeString(write("sales"), text("sales") + webhooks);
+        try (ConfigReloader reloader = reloader(file, NEVER)) {
+            Files.writeString(secret, "whsec_" + "B".repeat(32));
+            reloader.requestReload();
+            assertThat(next(logged)).isEqualTo("INFO Configuration read again, nothing has changed");
+            Files.writeString(file, text("sales") + webhooks.replace("hooks.invalid", "other.invalid"));
+            reloader.requestReload();
+            assertThat(next(logged)).startsWith("WARN").endsWith("restart: sections=[executor, subscriptions]");
+        }
+    }
+
     /** A route must not take effect without its redaction. */
     @Test
     void rejectsWholeFileIfRedactChanges() throws Exception {

@@ -84,6 +84,6 @@ class TailraceServiceTest {
                         "source.password=*** (file: %s, line 2)".formatted(path),
                         "executor.workers=8 (default)",
                         "topics.replication=1 (fitted: the Kafka cluster)")
-                .doesNotContain(stack.postgres().password(), "Code has built");
+                .doesNotContain(stack.postgres().password());
     }
 }

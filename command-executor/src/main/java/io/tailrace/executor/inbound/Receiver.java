@@ -4,7 +4,6 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.tailrace.contract.BackgroundLoop;
 import io.tailrace.contract.Health;
 import io.tailrace.contract.StartRefused;
-import io.tailrace.contract.config.ContractsConfig;
 import io.tailrace.contract.config.InboundConfig;
 import io.tailrace.contract.config.RoutesConfig;
 import io.tailrace.contract.config.TailraceConfig;
@@ -97,7 +96,7 @@ public final class Receiver implements AutoCloseable {
     public static void requireRegistry(TailraceConfig config) {
         for (InboundConfig inbound : InboundConfig.of(config)) {
             if (inbound.encoding() == InboundConfig.Encoding.REGISTRY
-                    && ContractsConfig.of(config).registry().isEmpty()) {
+                    && config.contracts().registry().isEmpty()) {
                 throw new StartRefused(
                         "inbound.%s.encoding is registry, but no registry is named; set contracts.registry.url"
                                 .formatted(inbound.name()));
@@ -106,7 +105,7 @@ public final class Receiver implements AutoCloseable {
     }
 
     private static EncodedValues encodedValues(TailraceConfig config, Clock clock) {
-        Optional<RegistrySettings> settings = ContractsConfig.of(config).registry();
+        Optional<RegistrySettings> settings = config.contracts().registry();
         if (settings.isPresent()) {
             return Formats.require("contracts.registry").registry(settings.get(), new TopicSchemaStore(config), clock)
                     ::decode;

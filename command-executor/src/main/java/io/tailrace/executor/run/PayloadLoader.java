@@ -1,6 +1,5 @@
 package io.tailrace.executor.run;
 
-import io.tailrace.contract.config.ContractsConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.event.StoredEvent;
 import io.tailrace.contract.header.HeaderName;
@@ -107,6 +106,6 @@ public final class PayloadLoader {
         OutboxReader outbox = new OutboxReader(config.source().tables());
         return outbox.unlessScrubbed(connection, outbox.find(connection, identity), erased)
                 .filter(row -> row.version().equals(OptionalInt.of(event.version())))
-                .flatMap(row -> row.forHandler(ContractsConfig.of(config).contracts()));
+                .flatMap(row -> row.forHandler(config.contracts().contracts()));
     }
 }

@@ -1,7 +1,6 @@
 package io.tailrace.executor.webhook;
 
 import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.contract.config.WebhookSettings;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.Arrays;
@@ -52,12 +51,12 @@ public final class AddressGuard {
 
     /** Returns a warning for each webhook whose URL alone shows that the guard will refuse it. Looks no name up. */
     public static List<String> warnings(TailraceConfig config) {
-        return Stream.of(WebhookSettings.ofCommands(config), WebhookSettings.ofSubscriptions(config))
+        return Stream.of(config.executor().webhooks(), config.subscriptionWebhooks())
                 .flatMap(webhooks -> webhooks.values().stream())
-                .filter(webhook -> !webhook.http().allowPrivate()
-                        && isEvidentlyPrivate(webhook.http().uri().getHost()))
+                .filter(webhook -> !webhook.allowPrivate()
+                        && isEvidentlyPrivate(webhook.uri().getHost()))
                 .map(webhook -> "%1$s can send nothing: %2$s is not a public address; set %1$s.allow-private: true"
-                        .formatted(webhook.section(), webhook.http().uri().getHost()))
+                        .formatted(webhook.section(), webhook.uri().getHost()))
                 .toList();
     }
 

@@ -1,7 +1,7 @@
 package io.tailrace.executor.webhook;
 
 import io.tailrace.contract.SafeText;
-import io.tailrace.contract.config.WebhookSettings;
+import io.tailrace.contract.config.WebhookConfig;
 import io.tailrace.executor.endpoint.Endpoint;
 import io.tailrace.executor.endpoint.Endpoint.Outcome;
 import io.tailrace.executor.handler.Result;
@@ -39,7 +39,7 @@ final class AnswerPolicy {
 
     private static final Duration WARNING_INTERVAL = Duration.ofHours(1);
 
-    private final WebhookSettings settings;
+    private final WebhookConfig settings;
     private final String host;
     private final Clock clock;
     private final Function<Answer, List<String>> secrets;
@@ -49,9 +49,9 @@ final class AnswerPolicy {
     private final Map<String, Instant> warned = new HashMap<>();
 
     /** @param secrets what an excerpt of the answer must not show, apart from the row's secrets */
-    AnswerPolicy(WebhookSettings settings, Endpoint endpoint, Clock clock, Function<Answer, List<String>> secrets) {
+    AnswerPolicy(WebhookConfig settings, Endpoint endpoint, Clock clock, Function<Answer, List<String>> secrets) {
         this.settings = settings;
-        this.host = Objects.requireNonNull(settings.http().uri().getHost());
+        this.host = Objects.requireNonNull(settings.uri().getHost());
         this.clock = clock;
         this.secrets = secrets;
         this.failures = new WebhookFailureTracker(endpoint);
@@ -167,7 +167,7 @@ final class AnswerPolicy {
                     "A request to {} has outlasted its timeout, and fails if it takes {} s in all. If its job is"
                             + " healthy, raise {}.timeout: rowId={} name={}",
                     host,
-                    RequestTime.limitOf(settings.http().timeout()).toSeconds(),
+                    RequestTime.limitOf(settings.timeout()).toSeconds(),
                     settings.section(),
                     row.id(),
                     SafeText.of(row.name()));
@@ -210,14 +210,11 @@ final class AnswerPolicy {
     }
 
     private Duration waitAfter(Answer answer) {
-        return RetryAfter.of(
-                answer.header(RetryAfter.HEADER),
-                clock.instant(),
-                settings.http().retryAfter());
+        return RetryAfter.of(answer.header(RetryAfter.HEADER), clock.instant(), settings.retryAfter());
     }
 
     private Result unavailable(String cause) {
-        return Result.unavailable(dependency(cause), settings.http().retryAfter());
+        return Result.unavailable(dependency(cause), settings.retryAfter());
     }
 
     private String dependency(String cause) {

@@ -1,6 +1,6 @@
 package io.tailrace.executor.webhook;
 
-import io.tailrace.contract.config.WebhookSettings.ServerErrors;
+import io.tailrace.contract.config.WebhookConfig.ServerErrors;
 import java.nio.charset.StandardCharsets;
 import java.util.regex.Pattern;
 

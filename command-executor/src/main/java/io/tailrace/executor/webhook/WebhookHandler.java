@@ -6,7 +6,6 @@ import io.tailrace.client.trace.Tracing;
 import io.tailrace.client.trace.W3cContext;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.WebhookConfig;
-import io.tailrace.contract.config.WebhookSettings;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.executor.endpoint.Endpoint;
 import io.tailrace.executor.endpoint.Endpoints;
@@ -38,7 +37,6 @@ public final class WebhookHandler implements RemoteHandler {
     private static final String JSON = "application/json";
 
     private final String name;
-    private final WebhookSettings settings;
     private final WebhookConfig config;
     private final WebhookClient client;
     private final Endpoint endpoint;
@@ -48,15 +46,14 @@ public final class WebhookHandler implements RemoteHandler {
     private final AnswerPolicy policy;
 
     private WebhookHandler(
-            String name, WebhookSettings settings, Endpoints endpoints, Clock clock, @Nullable Tracing tracing) {
+            String name, WebhookConfig config, Endpoints endpoints, Clock clock, @Nullable Tracing tracing) {
         this.name = name;
-        this.settings = settings;
-        this.config = settings.http();
+        this.config = config;
         this.client = new WebhookClient(config, InetAddress::getAllByName, null);
         this.endpoint = endpoints.of(config.uri());
-        this.signer = settings.secret().map(secret -> new WebhookSigner(settings.section(), secret, clock));
+        this.signer = config.secret().map(secret -> new WebhookSigner(config.section(), secret, clock));
         this.configuredSecrets = AnswerExcerpt.secretsOf(config);
-        this.policy = new AnswerPolicy(settings, endpoint, clock, this::secretsIn);
+        this.policy = new AnswerPolicy(config, endpoint, clock, this::secretsIn);
         this.tracing = tracing;
         client.validateHeaders();
     }
@@ -69,12 +66,12 @@ public final class WebhookHandler implements RemoteHandler {
      * @throws StartRefused if a header is invalid, or the JVM's HTTP client cannot be configured
      */
     static WebhookHandler of(
-            String name, WebhookSettings settings, Endpoints endpoints, Clock clock, @Nullable Tracing tracing) {
+            String name, WebhookConfig config, Endpoints endpoints, Clock clock, @Nullable Tracing tracing) {
         WebhookClient.configureHttpClient();
         try {
-            return new WebhookHandler(name, settings, endpoints, clock, tracing);
+            return new WebhookHandler(name, config, endpoints, clock, tracing);
         } catch (IllegalArgumentException e) {
-            throw refusal(settings, e);
+            throw refusal(config, e);
         }
     }
 
@@ -85,18 +82,18 @@ public final class WebhookHandler implements RemoteHandler {
      * @throws StartRefused if a name already has a handler, or {@link #of} refuses
      */
     public static Handlers addTo(
-            Handlers handlers, Map<String, WebhookSettings> webhooks, Endpoints endpoints, Clock clock) {
+            Handlers handlers, Map<String, WebhookConfig> webhooks, Endpoints endpoints, Clock clock) {
         if (webhooks.isEmpty()) {
             return handlers;
         }
         Handlers.Builder builder = handlers.toBuilder();
-        new TreeMap<>(webhooks).forEach((name, settings) -> {
+        new TreeMap<>(webhooks).forEach((name, config) -> {
             try {
                 builder.addWebhook(
                         name,
-                        of(name, settings, endpoints, clock, handlers.tracing().orElse(null)));
+                        of(name, config, endpoints, clock, handlers.tracing().orElse(null)));
             } catch (IllegalArgumentException e) {
-                throw refusal(settings, e);
+                throw refusal(config, e);
             }
         });
         return builder.build();
@@ -108,19 +105,19 @@ public final class WebhookHandler implements RemoteHandler {
      * @throws StartRefused if the subscription also has event handlers, or {@link #of} refuses
      */
     public static ExternalHandler ofSubscription(
-            String name, WebhookSettings settings, Handlers handlers, Endpoints endpoints, Clock clock) {
+            String name, WebhookConfig config, Handlers handlers, Endpoints endpoints, Clock clock) {
         if (handlers.events().subscriptions().contains(name)) {
             throw new StartRefused(
                     "%s: the subscription also has Java handlers, for %s; give the webhook a subscription of its own"
                             .formatted(
-                                    settings.section(),
+                                    config.section(),
                                     String.join(", ", handlers.events().patterns(name))));
         }
-        return of(name, settings, endpoints, clock, handlers.tracing().orElse(null));
+        return of(name, config, endpoints, clock, handlers.tracing().orElse(null));
     }
 
-    private static StartRefused refusal(WebhookSettings settings, IllegalArgumentException problem) {
-        return new StartRefused(settings.section() + ": " + problem.getMessage());
+    private static StartRefused refusal(WebhookConfig config, IllegalArgumentException problem) {
+        return new StartRefused(config.section() + ": " + problem.getMessage());
     }
 
     /** Sets the system properties that webhooks need. Call it before anything else in the JVM uses {@code java.net.http}. */
@@ -199,7 +196,7 @@ public final class WebhookHandler implements RemoteHandler {
     private Answer post(WebhookContext row, Optional<W3cContext> trace, Runnable onOverdue)
             throws IOException, InterruptedException, WebhookClient.NonPublicAddressException {
         byte[] body = row.payload().map(Bytes::array).orElse(new byte[0]);
-        Map<String, String> headers = WebhookHeaders.of(row, settings.sendOrigin(), trace);
+        Map<String, String> headers = WebhookHeaders.of(row, config.sendOrigin(), trace);
         if (sendsEmptyObject(row)) {
             body = Bytes.utf8("{}").array();
             headers.put("Content-Type", JSON);

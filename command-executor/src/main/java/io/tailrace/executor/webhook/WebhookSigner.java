@@ -3,7 +3,7 @@ package io.tailrace.executor.webhook;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.tailrace.contract.config.Secret;
-import io.tailrace.contract.config.WebhookSettings;
+import io.tailrace.contract.config.WebhookConfig;
 import java.security.GeneralSecurityException;
 import java.time.Clock;
 import java.time.Duration;
@@ -42,7 +42,7 @@ final class WebhookSigner {
         this.secret = secret;
         this.clock = clock;
         this.lastRead = secret.reveal();
-        this.keys = WebhookSettings.signingKeys(lastRead);
+        this.keys = WebhookConfig.signingKeys(lastRead);
         // The file may have changed since the configuration was read.
         this.readAt = clock.instant().minus(REREAD_INTERVAL);
     }
@@ -82,7 +82,7 @@ final class WebhookSigner {
 
     private void replaceKeys(String text) {
         try {
-            keys = WebhookSettings.signingKeys(text);
+            keys = WebhookConfig.signingKeys(text);
             LOG.info("{}.secret has changed; requests are now signed with {} secret(s)", section, keys.size());
         } catch (IllegalArgumentException e) {
             LOG.warn(

@@ -56,7 +56,15 @@ class InboundDecoderTest {
 
     /** Stands for a registry that knows the schema of values which begin with a zero. */
     static InboundDecoder decoder(String eventName, boolean trustRoles, Encoding encoding) {
-        InboundConfig inbound = new InboundConfig("shop", List.of("orders"), eventName, trustRoles, encoding);
+        InboundConfig inbound = new InboundConfig(
+                "shop",
+                List.of("orders"),
+                eventName,
+                trustRoles,
+                encoding,
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty());
         return new InboundDecoder(inbound, BILLING, BILLING.router()::routes, (framed, label, from) -> {
             if (framed.utf8().equals("down")) {
                 throw new RegistryUnavailableException("down");
@@ -523,7 +531,15 @@ class InboundDecoderTest {
     @Test
     void aSchemaIdInAHeaderPrecedesTheValue() throws RegistryUnavailableException {
         List<String> asked = new ArrayList<>();
-        InboundConfig inbound = new InboundConfig("shop", List.of("orders"), "sales.paid", false, Encoding.REGISTRY);
+        InboundConfig inbound = new InboundConfig(
+                "shop",
+                List.of("orders"),
+                "sales.paid",
+                false,
+                Encoding.REGISTRY,
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty());
         InboundDecoder encoded =
                 new InboundDecoder(inbound, BILLING, BILLING.router()::routes, (framed, label, from) -> {
                     asked.add(from + " " + HexFormat.of().formatHex(framed.array()));

@@ -7,11 +7,11 @@ import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.contract.config.Secret;
-import io.tailrace.contract.config.WebhookConfig;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.redact.SecretMask;
 import io.tailrace.contract.redact.SecretPaths;
+import io.tailrace.executor.ExecutorTestConfigs;
 import io.tailrace.testkit.TestSeed;
 import java.time.Duration;
 import java.util.Arrays;
@@ -27,7 +27,7 @@ class AnswerExcerptTest {
 
     private static final Duration SECOND = Duration.ofSeconds(1);
 
-    private static final List<String> OWN = AnswerExcerpt.secretsOf(new WebhookConfig(
+    private static final List<String> OWN = AnswerExcerpt.secretsOf(ExecutorTestConfigs.webhook(
             Secret.of("https://hooks.example/billing/T0k3nInPath?v=1&key=in%2Bquery"),
             SECOND,
             SECOND,
@@ -156,7 +156,7 @@ class AnswerExcerptTest {
                 "X-Other", Secret.of("hunter2"));
         Secret url = Secret.of("https://hooks.example/v2/send-mail/");
 
-        assertThat(AnswerExcerpt.secretsOf(new WebhookConfig(url, SECOND, SECOND, SECOND, false, headers)))
+        assertThat(AnswerExcerpt.secretsOf(ExecutorTestConfigs.webhook(url, SECOND, SECOND, SECOND, false, headers)))
                 .containsExactlyInAnyOrder("swordfish", "hunter2");
     }
 

@@ -8,8 +8,8 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.tailrace.contract.Deadline;
+import io.tailrace.contract.config.Secret;
 import io.tailrace.contract.config.WebhookConfig;
-import io.tailrace.contract.config.WebhookSettings;
 import io.tailrace.executor.endpoint.Endpoint;
 import io.tailrace.executor.endpoint.Endpoints;
 import io.tailrace.executor.handler.Result;
@@ -42,16 +42,21 @@ class AnswerPolicyTest {
 
     private static final String ENVOY = "upstream connect error or disconnect/reset before headers. ";
 
-    private final WebhookConfig config = new WebhookConfig("http://shop.invalid/hooks");
+    private final WebhookConfig config = new WebhookConfig(
+            "executor.webhooks.a",
+            Secret.of("http://shop.invalid/hooks"),
+            Duration.ofSeconds(10),
+            Duration.ofSeconds(5),
+            Duration.ofSeconds(10),
+            false,
+            Map.of(),
+            Optional.empty(),
+            false,
+            WebhookConfig.ServerErrors.FAIL);
     private final MutableClock clock = MutableClock.at(Instant.EPOCH);
     private final Endpoint endpoint = new Endpoints().of(config.uri());
     private final TestRow row = new TestRow();
-    private final AnswerPolicy policy = new AnswerPolicy(
-            new WebhookSettings(
-                    "executor.webhooks.a", config, Optional.empty(), false, WebhookSettings.ServerErrors.FAIL),
-            endpoint,
-            clock,
-            answer -> List.of());
+    private final AnswerPolicy policy = new AnswerPolicy(config, endpoint, clock, answer -> List.of());
 
     private String text = "";
 

@@ -10,6 +10,7 @@ import com.sun.net.httpserver.HttpsParameters;
 import com.sun.net.httpserver.HttpsServer;
 import io.tailrace.contract.config.Secret;
 import io.tailrace.contract.config.WebhookConfig;
+import io.tailrace.executor.ExecutorTestConfigs;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -222,7 +223,7 @@ class WebhookClientTest {
         try (ServerSocket socket = new ServerSocket(0, 5, LOOPBACK)) {
             Thread serving = new Thread(() -> respondIncorrectly(socket, server, received));
             serving.start();
-            WebhookConfig config = new WebhookConfig(
+            WebhookConfig config = ExecutorTestConfigs.webhook(
                     Secret.of("http://hooks.example:%d".formatted(socket.getLocalPort())),
                     server.equals("is silent") ? Duration.ofMillis(200) : Duration.ofSeconds(20),
                     Duration.ofSeconds(20),
@@ -274,7 +275,7 @@ class WebhookClientTest {
             Duration second = Duration.ofSeconds(1);
             Secret url = Secret.of("http://127.0.0.1:" + server.getAddress().getPort());
             WebhookClient client = new WebhookClient(
-                    new WebhookConfig(url, second, Duration.ofSeconds(20), second, true, Map.of()),
+                    ExecutorTestConfigs.webhook(url, second, Duration.ofSeconds(20), second, true, Map.of()),
                     InetAddress::getAllByName,
                     null);
             assertThat(client.post(new byte[0], Map.of(), () -> whenOverdue.complete(204))
@@ -365,7 +366,7 @@ class WebhookClientTest {
 
     @Test
     void rejectsNonAsciiHeaderAtStartup() {
-        WebhookConfig config = new WebhookConfig(
+        WebhookConfig config = ExecutorTestConfigs.webhook(
                 Secret.of("http://hooks.example"),
                 Duration.ofSeconds(1),
                 Duration.ofSeconds(1),
@@ -416,7 +417,7 @@ class WebhookClientTest {
     }
 
     private static WebhookConfig config(String url, boolean allowPrivate) {
-        return new WebhookConfig(
+        return ExecutorTestConfigs.webhook(
                 Secret.of(url),
                 Duration.ofSeconds(20),
                 Duration.ofSeconds(20),

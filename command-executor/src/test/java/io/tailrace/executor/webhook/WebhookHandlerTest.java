@@ -13,7 +13,6 @@ import com.sun.net.httpserver.HttpServer;
 import io.tailrace.contract.config.ConfigReader;
 import io.tailrace.contract.config.Surroundings;
 import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.contract.config.WebhookSettings;
 import io.tailrace.executor.endpoint.Endpoints;
 import io.tailrace.executor.handler.Result;
 import io.tailrace.executor.run.RequestFailed;
@@ -426,6 +425,6 @@ class WebhookHandlerTest {
             throw new AssertionError(problems);
         });
         return WebhookHandler.of(
-                name, WebhookSettings.ofCommands(config).values().iterator().next(), new Endpoints(), clock, null);
+                name, config.executor().webhooks().values().iterator().next(), new Endpoints(), clock, null);
     }
 }

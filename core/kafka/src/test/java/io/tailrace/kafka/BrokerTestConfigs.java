@@ -1,23 +1,8 @@
 package io.tailrace.kafka;
 
-import io.tailrace.contract.config.DeadLetterPolicy;
-import io.tailrace.contract.config.EngineConfig;
-import io.tailrace.contract.config.ExecutorConfig;
-import io.tailrace.contract.config.HttpConfig;
+import io.tailrace.contract.config.ConfigReader;
 import io.tailrace.contract.config.KafkaConfig;
-import io.tailrace.contract.config.RouterConfig;
-import io.tailrace.contract.config.RoutesConfig;
-import io.tailrace.contract.config.Secret;
-import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.contract.config.TopicsConfig;
-import io.tailrace.contract.name.Namespace;
-import io.tailrace.contract.name.TableNames;
-import io.tailrace.contract.retry.RetryPolicy;
-import io.tailrace.contract.route.OnDeadLetter;
-import java.nio.file.Path;
-import java.time.Duration;
-import java.util.List;
 import java.util.Map;
 
 /** Builds configurations for tests that use only Kafka. */
@@ -25,34 +10,44 @@ public final class BrokerTestConfigs {
     private BrokerTestConfigs() {}
 
     public static TailraceConfig of(String namespace, KafkaConfig kafka, int partitions) {
-        return new TailraceConfig(
-                new Namespace(namespace),
-                new SourceConfig("localhost", 5432, "shop", "tailrace", Secret.of(""), "disable", TableNames.DEFAULT),
-                kafka,
-                new TopicsConfig(partitions, 1, 1, false, 1 << 20, Duration.ofDays(14), true),
-                new EngineConfig(
-                        Duration.ofMillis(10), 100, 1000, 1 << 24, Duration.ofSeconds(5), Duration.ofSeconds(5), false),
-                new RouterConfig(
-                        new RoutesConfig(RoutesConfig.Default.NONE, List.of()),
-                        RetryPolicy.EVENTS,
-                        Duration.ofMillis(20),
-                        1,
-                        Path.of("unused"),
-                        "test",
-                        false,
-                        false),
-                new ExecutorConfig(
-                        1,
-                        RetryPolicy.COMMANDS,
-                        Map.of(),
-                        Duration.ofSeconds(60),
-                        ExecutorConfig.MissingHandler.DEAD,
-                        Duration.ofSeconds(10),
-                        Map.of(),
-                        ExecutorConfig.EXTERNAL_LEASE,
-                        Map.of(),
-                        DeadLetterPolicy.of(OnDeadLetter.AUTO),
-                        Duration.ZERO),
-                new HttpConfig(false, "127.0.0.1", 0));
+        return ConfigReader.readOrThrow(Map.of(
+                        "namespace", namespace,
+                        "source", Map.of("database", "shop", "user", "tailrace", "sslmode", "disable"),
+                        "kafka", Map.of("bootstrap-servers", "nowhere:9092"),
+                        "topics",
+                                Map.of(
+                                        "partitions",
+                                        partitions,
+                                        "replication",
+                                        1,
+                                        "min-insync-replicas",
+                                        1,
+                                        "raw-retention",
+                                        "14d",
+                                        "auto-create",
+                                        false),
+                        "engine",
+                                Map.of(
+                                        "poll-interval",
+                                        "10ms",
+                                        "max-batch-size",
+                                        100,
+                                        "max-queue-size",
+                                        1000,
+                                        "max-queue-bytes",
+                                        "16MiB"),
+                        "router",
+                                Map.of(
+                                        "routes",
+                                        Map.of("default", "none"),
+                                        "commit-interval",
+                                        "20ms",
+                                        "state-directory",
+                                        "unused",
+                                        "instance-id",
+                                        "test"),
+                        "executor", Map.of("workers", 1, "stop-timeout", "10s", "on-missing-handler", "dead"),
+                        "http", Map.of("enabled", false, "port", 0)))
+                .with(kafka);
     }
 }

@@ -11,7 +11,6 @@ import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.StopSignal;
 import io.tailrace.contract.config.InboundConfig;
 import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.contract.config.WebhookSettings;
 import io.tailrace.executor.DeclaredSettings;
 import io.tailrace.executor.ExecutorChecks;
 import io.tailrace.executor.handler.CommandHandler;
@@ -116,7 +115,7 @@ public final class Tailrace implements AutoCloseable {
                 || !config.schedules().isEmpty()
                 || InboundConfig.isConfigured(config)
                 || !config.executor().webhooks().isEmpty()
-                || !WebhookSettings.ofSubscriptions(config).isEmpty();
+                || !config.subscriptionWebhooks().isEmpty();
     }
 
     /** All other threads are daemons, so that one that is stuck cannot outlast {@link #close}. */

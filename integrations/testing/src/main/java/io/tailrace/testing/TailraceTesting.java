@@ -4,11 +4,8 @@ import io.tailrace.client.Command;
 import io.tailrace.client.CommandState;
 import io.tailrace.client.OriginProvider;
 import io.tailrace.client.TailraceClient;
-import io.tailrace.contract.config.ConfigKeys;
 import io.tailrace.contract.config.ConfigReader;
-import io.tailrace.contract.config.ContractsConfig;
 import io.tailrace.contract.config.ExecutorConfig;
-import io.tailrace.contract.config.Settings;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.format.Contracts;
 import io.tailrace.contract.name.TableNames;
@@ -81,9 +78,8 @@ public final class TailraceTesting {
         this.queries = new Rows(tables);
         this.inbound = new TestInbound(connection, config, queries);
         this.contracts = new ContractCheck(
-                Objects.requireNonNullElse(
-                                builder.contracts, ContractsConfig.of(config).contracts())
-                        .withRounding(Settings.of(config).get(ConfigKeys.CONTRACTS_ROUNDING)),
+                Objects.requireNonNullElse(builder.contracts, config.contracts().contracts())
+                        .withRounding(config.contracts().rounding()),
                 queries);
         this.subscriptions = new TestSubscriptions(handlers.events(), config.subscriptions());
         var runner = new TestRowRunner(connection, queries, handlers, tables, config.executor(), subscriptions, clock);

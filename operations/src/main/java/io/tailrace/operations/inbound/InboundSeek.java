@@ -196,7 +196,7 @@ public final class InboundSeek {
     /** Returns the command line of a seek in this inbound. */
     public String commandLine(String... options) {
         List<String> words = new ArrayList<>(List.of("subscriptions", "seek", inbound.name()));
-        if (InboundConfig.statesSource(config, inbound.name())) {
+        if (inbound.source().isPresent()) {
             words.addAll(List.of("--source", config.source().name()));
         }
         words.addAll(List.of(options));

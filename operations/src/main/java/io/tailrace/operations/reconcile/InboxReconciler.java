@@ -1,6 +1,5 @@
 package io.tailrace.operations.reconcile;
 
-import io.tailrace.contract.config.ContractsConfig;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.event.StoredEvent;
@@ -279,7 +278,7 @@ final class InboxReconciler {
         if (!new TopicLosses(config).wasEverLost(Topics.EVENTS)) {
             return event -> false;
         }
-        Contracts contracts = ContractsConfig.of(config).contracts();
+        Contracts contracts = config.contracts().contracts();
         return event -> event.content().violates(contracts);
     }
 

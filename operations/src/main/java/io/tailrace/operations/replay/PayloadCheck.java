@@ -6,7 +6,6 @@ import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.StreamReadConstraints;
 import io.tailrace.contract.StartRefused;
-import io.tailrace.contract.config.ContractsConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.event.StoredEvent;
 import io.tailrace.contract.header.HeaderName;
@@ -66,7 +65,7 @@ record PayloadCheck(TailraceConfig config, Secrets secrets) {
         }
         Optional<String> violations = new StoredEvent(
                         letter.headers().with(HeaderName.CONTENT_TYPE, contentType), payload)
-                .violations(ContractsConfig.of(config).contracts().withSecrets(secrets));
+                .violations(config.contracts().contracts().withSecrets(secrets));
         if (violations.isPresent()) {
             throw new StartRefused(
                     "the file violates the contract of %s: %s".formatted(letter.name(), violations.get()));

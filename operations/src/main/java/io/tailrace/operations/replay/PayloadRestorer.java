@@ -1,7 +1,6 @@
 package io.tailrace.operations.replay;
 
 import io.tailrace.contract.StartRefused;
-import io.tailrace.contract.config.ContractsConfig;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.event.StoredEvent;
@@ -88,7 +87,7 @@ final class PayloadRestorer implements AutoCloseable {
 
     PayloadRestorer(TailraceConfig config) {
         this.config = config;
-        this.contracts = ContractsConfig.of(config).contracts();
+        this.contracts = config.contracts().contracts();
         this.raw = new RawEventFetcher(config);
         config.eachSource().forEach(sourceConfig -> sources.put(sourceConfig.ceSource(), sourceConfig.source()));
     }

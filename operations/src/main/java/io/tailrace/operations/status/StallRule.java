@@ -5,7 +5,6 @@ import io.tailrace.contract.SafeText;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.contract.config.WebhookSettings;
 import io.tailrace.contract.history.Reporter;
 import io.tailrace.contract.name.NamePattern;
 import io.tailrace.contract.name.Topics;
@@ -165,7 +164,7 @@ final class StallRule {
         boolean isCommand = channel.equals(Topics.COMMANDS);
         boolean hasWebhook = isCommand
                 ? NamePattern.best(config.executor().webhooks().keySet(), name).isPresent()
-                : WebhookSettings.ofSubscriptions(config).containsKey(channel);
+                : config.subscriptionWebhooks().containsKey(channel);
         int workers = config.subscriptions().stream()
                 .filter(subscription -> subscription.name().equals(channel))
                 .map(SubscriptionConfig::workers)

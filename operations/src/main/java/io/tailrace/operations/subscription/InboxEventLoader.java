@@ -1,6 +1,5 @@
 package io.tailrace.operations.subscription;
 
-import io.tailrace.contract.config.ContractsConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.event.StoredEvent;
 import io.tailrace.contract.header.HeaderName;
@@ -60,7 +59,7 @@ public final class InboxEventLoader implements AutoCloseable {
         }
         return new OutboxReader(config.source().tables())
                 .find(connection, row.id(), name, row.orderingKey())
-                .flatMap(stored -> stored.forHandler(ContractsConfig.of(config).contracts()))
+                .flatMap(stored -> stored.forHandler(config.contracts().contracts()))
                 .map(event -> new StoredEvent(
                         event.headers().with(HeaderName.CE_SOURCE, config.ceSource()), event.payload()));
     }

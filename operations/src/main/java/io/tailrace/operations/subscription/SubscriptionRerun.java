@@ -1,6 +1,5 @@
 package io.tailrace.operations.subscription;
 
-import io.tailrace.contract.config.ContractsConfig;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.format.Contracts;
@@ -138,7 +137,7 @@ public final class SubscriptionRerun {
      * handled itself stays, because its contract may be younger.
      */
     private List<Event> withoutNewViolations(List<Event> events, RerunRows rows) throws SQLException {
-        Contracts contracts = ContractsConfig.of(config).contracts();
+        Contracts contracts = config.contracts().contracts();
         List<InboxRow> violating = events.stream()
                 .filter(event -> event.content().violates(contracts))
                 .map(Event::row)

@@ -1,7 +1,6 @@
 package io.tailrace.operations.trace;
 
 import io.tailrace.contract.Deadline;
-import io.tailrace.contract.config.ContractsConfig;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.event.StoredEvent;
@@ -274,7 +273,7 @@ public final class RowLookup implements AutoCloseable {
                 own.progress = own.progress.with(RowState.UNKNOWN, RowProgress.NOT_IN_TABLE);
             }
         }
-        Contracts contracts = ContractsConfig.of(config).contracts().withSecrets(secrets);
+        Contracts contracts = config.contracts().contracts().withSecrets(secrets);
         return new RowTrace(
                 found.id,
                 found.rows.stream()

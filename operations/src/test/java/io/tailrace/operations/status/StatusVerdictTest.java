@@ -2,6 +2,7 @@ package io.tailrace.operations.status;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tailrace.contract.config.Secret;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.config.WebhookConfig;
@@ -330,8 +331,18 @@ class StatusVerdictTest {
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void advisesWorkersForAWebhookOnlyIfAllAreBusy(boolean areAllBusy) {
-        TailraceConfig config = CONFIG.with(CONFIG.executor()
-                .with(Duration.ofMinutes(5), Map.of("crm.*", new WebhookConfig("http://shop.invalid"))));
+        WebhookConfig webhook = new WebhookConfig(
+                "executor.webhooks.crm.*",
+                Secret.of("http://shop.invalid"),
+                Duration.ofSeconds(10),
+                Duration.ofSeconds(5),
+                Duration.ofSeconds(10),
+                false,
+                Map.of(),
+                Optional.empty(),
+                false,
+                WebhookConfig.ServerErrors.FAIL);
+        TailraceConfig config = CONFIG.with(CONFIG.executor().with(Duration.ofMinutes(5), Map.of("crm.*", webhook)));
         List<BacklogBlockers.Held> running = IntStream.range(
                         0, areAllBusy ? config.executor().workers() : 2)
                 .mapToObj(n -> new BacklogFront.Row(new UUID(1, n), ROW.name(), "shop", Optional.empty(), 0))

@@ -52,7 +52,7 @@ public final class HangingTransactionMonitor {
     /** Warns about brokers with the bug, and starts the checks. The caller closes the task, and then the client. */
     public BackgroundLoop start(Admin admin) {
         MarkerBugCheck.logOnce(admin, config.kafka());
-        Duration interval = INTERVAL.plus(config.router().commitInterval());
+        Duration interval = INTERVAL.plus(config.router().commitInterval().orElse(Duration.ZERO));
         return BackgroundTasks.start("hanging transactions", interval, interval, () -> check(admin));
     }
 

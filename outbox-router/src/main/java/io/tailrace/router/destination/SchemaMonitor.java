@@ -40,7 +40,7 @@ public final class SchemaMonitor implements AutoCloseable {
 
     /** Starts the thread. The registry is first asked when an event needs an id. */
     public SchemaMonitor(TailraceConfig config, RouterMetrics metrics, Clock clock) {
-        this.contracts = ContractsConfig.of(config);
+        this.contracts = config.contracts();
         this.checked = contracts.contracts().withSecrets(config.redact().secrets());
         if (contracts.encodedTopics().isEmpty()) {
             this.ids = null;

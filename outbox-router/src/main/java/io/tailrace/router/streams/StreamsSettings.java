@@ -134,7 +134,11 @@ public final class StreamsSettings {
         // RouterRoster aborts it.
         settings.put(
                 StreamsConfig.producerPrefix(ProducerConfig.TRANSACTION_TIMEOUT_CONFIG),
-                writeMillis + (int) config.router().commitInterval().toMillis());
+                writeMillis
+                        + (int) config.router()
+                                .commitInterval()
+                                .orElse(Duration.ZERO)
+                                .toMillis());
         settings.put(StreamsConfig.producerPrefix(ProducerConfig.ACKS_CONFIG), "all");
         settings.put(StreamsConfig.producerPrefix(ProducerConfig.BATCH_SIZE_CONFIG), BATCH_BYTES);
         settings.put(StreamsConfig.producerPrefix(ProducerConfig.LINGER_MS_CONFIG), LINGER_MILLIS);
@@ -154,6 +158,7 @@ public final class StreamsSettings {
     }
 
     private static long commitMillis(RouterConfig router) {
-        return Math.max(router.commitInterval().toMillis(), CommitPacer.BACKLOG_INTERVAL.toMillis());
+        return Math.max(
+                router.commitInterval().orElse(Duration.ZERO).toMillis(), CommitPacer.BACKLOG_INTERVAL.toMillis());
     }
 }

@@ -15,10 +15,8 @@ import io.tailrace.router.destination.VerbatimRecords;
 import io.tailrace.router.metrics.UncommittedActivity;
 import io.tailrace.router.topology.OutputLimit.ProducerBudget;
 import java.nio.ByteBuffer;
-import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Future;
 import java.util.function.BooleanSupplier;
@@ -120,10 +118,7 @@ public record RouterClientSupplier(
         // Kafka Streams always sets this.
         int maxPollRecords = Integer.parseInt(String.valueOf(settings.get(ConsumerConfig.MAX_POLL_RECORDS_CONFIG))
                 .strip());
-        Optional<Duration> fixedInterval = config.router().pacesCommits()
-                ? Optional.empty()
-                : Optional.of(config.router().commitInterval());
-        CommitPacer commits = new CommitPacer(fixedInterval, maxPollRecords, System::nanoTime);
+        CommitPacer commits = new CommitPacer(config.router().commitInterval(), maxPollRecords, System::nanoTime);
         GatedConsumer consumer = KafkaClients.create(
                 effective,
                 each -> new GatedConsumer(

@@ -18,6 +18,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Properties;
 import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.streams.StreamsConfig;
@@ -107,7 +108,11 @@ class StreamsSettingsTest {
                 .containsEntry("max.block.ms", 45_000)
                 .containsEntry(
                         "transaction.timeout.ms",
-                        45_000 + (int) config.router().commitInterval().toMillis());
+                        45_000
+                                + (int) config.router()
+                                        .commitInterval()
+                                        .orElse(Duration.ZERO)
+                                        .toMillis());
         assertThat(StreamsSettings.of(config.with(kafka))).containsEntry("max.poll.interval.ms", "80000");
     }
 
@@ -127,11 +132,10 @@ class StreamsSettingsTest {
         RouterConfig slow = new RouterConfig(
                 router.routes(),
                 router.retry(),
-                Duration.ofSeconds(30),
+                Optional.of(Duration.ofSeconds(30)),
                 router.threads(),
                 router.stateDirectory(),
                 router.instanceId(),
-                false,
                 false);
         // StreamsConfig rejects a commit interval above the transaction timeout.
         Map<String, Object> producer =

@@ -11,10 +11,8 @@ import io.tailrace.cli.output.VerbFailedException;
 import io.tailrace.cli.verbs.TimeWindowOptions;
 import io.tailrace.cli.verbs.Verb;
 import io.tailrace.contract.StartRefused;
-import io.tailrace.contract.config.ConfigKeys;
 import io.tailrace.contract.config.ContractsConfig;
 import io.tailrace.contract.config.Problem;
-import io.tailrace.contract.config.Settings;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.format.Formats;
 import io.tailrace.contract.format.InvalidContractException;
@@ -93,7 +91,7 @@ public final class ContractsVerbs extends Verb.Group {
                 TailraceConfig loaded = files.isEmpty() ? readConfig() : null;
                 ContractSelection selection = loaded == null
                         ? ContractSelection.load(files)
-                        : ContractSelection.whole(ContractsConfig.of(loaded).contracts());
+                        : ContractSelection.whole(loaded.contracts().contracts());
                 if (!selection.contracts().doubts().isEmpty()) {
                     throw new InvalidContractException(selection.contracts().doubts());
                 }
@@ -120,7 +118,7 @@ public final class ContractsVerbs extends Verb.Group {
         private TailraceConfig readConfig() throws InvalidContractException {
             try {
                 TailraceConfig loaded = config.read();
-                if (ContractsConfig.of(loaded).contracts().all().isEmpty()) {
+                if (loaded.contracts().contracts().all().isEmpty()) {
                     throw new StartRefused(
                             config.file() + " has no contracts; set contracts.directory, or name the files to check");
                 }
@@ -140,12 +138,12 @@ public final class ContractsVerbs extends Verb.Group {
                 throw new VerbFailedException(problem);
             });
             RoutingTable routes = routesOf(loaded);
-            ContractsConfig contracts = ContractsConfig.of(loaded);
+            ContractsConfig contracts = loaded.contracts();
             ContractTrial trial = new ContractTrial(
                     selection
                             .withSecrets(StoredSecrets.toHide(
                                     loaded, failure -> err().println("note: " + failure.getMessage())))
-                            .withRounding(Settings.of(loaded).get(ConfigKeys.CONTRACTS_ROUNDING)),
+                            .withRounding(contracts.rounding()),
                     (name, version) ->
                             destinations(routes, name, version).stream().anyMatch(contracts::encodes));
             return new ContractScan(loaded, config.sourceFilter(loaded), line -> {
@@ -179,7 +177,7 @@ public final class ContractsVerbs extends Verb.Group {
         @Override
         public Integer call() {
             TailraceConfig loaded = config.read();
-            ContractsConfig contracts = ContractsConfig.of(loaded);
+            ContractsConfig contracts = loaded.contracts();
             if (contracts.encodedTopics().isEmpty()) {
                 throw new StartRefused("no topic is encoded; set contracts.registry.url and contracts.registry.topics");
             }

@@ -17,27 +17,25 @@ import org.jspecify.annotations.Nullable;
 public final class AutoValues {
     static final String WORD = "auto";
 
-    private final List<ConfigKey<?>> keys;
     private final PlaceholderResolver placeholders;
 
-    AutoValues(List<ConfigKey<?>> keys, PlaceholderResolver placeholders) {
-        this.keys = keys;
+    AutoValues(PlaceholderResolver placeholders) {
         this.placeholders = placeholders;
     }
 
     /** Changes a tree ahead of the reader, for code that fills in the keys which it lacks. */
     public static void removeFrom(Map<String, Object> root) {
         Function<String, Optional<String>> variables = name -> Optional.ofNullable(System.getenv(name));
-        Map<String, Object> rest = new AutoValues(
-                        ConfigKeys.ALL, new PlaceholderResolver(new ConfigReader.WithoutFiles(variables)))
-                .without("", root);
+        Map<String, Object> rest =
+                new AutoValues(new PlaceholderResolver(new ConfigReader.WithoutFiles(variables))).without("", root);
         root.clear();
         root.putAll(rest);
     }
 
     /** @param prefix what the declared paths of this section's keys begin with */
     Map<String, Object> without(String prefix, Map<?, ?> section) {
-        boolean hasChosenNames = keys.stream().anyMatch(key -> key.path().startsWith(prefix + "*"));
+        boolean hasChosenNames =
+                ConfigKeys.ALL.stream().anyMatch(key -> key.path().startsWith(prefix + "*"));
         Map<String, Object> rest = new LinkedHashMap<>();
         section.forEach((name, node) -> {
             String path = prefix + (hasChosenNames ? "*" : name);
@@ -65,7 +63,7 @@ public final class AutoValues {
         try {
             return node instanceof String text
                     && !PlaceholderResolver.referencesFile(text)
-                    && keys.stream()
+                    && ConfigKeys.ALL.stream()
                             .anyMatch(
                                     key -> key.path().equals(path) && key.type().acceptsAuto())
                     && placeholders.resolve(text).equals(WORD);

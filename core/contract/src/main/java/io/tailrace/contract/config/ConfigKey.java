@@ -68,15 +68,6 @@ public record ConfigKey<T extends Comparable<? super T>>(
         return type.acceptsAuto() && !rule.equals(NOT_SET) ? AutoValues.WORD : "";
     }
 
-    /** The default of a key that has one without placeholders. */
-    T parsedDefault() {
-        try {
-            return type.parser().parse(Objects.requireNonNull(defaultValue, path));
-        } catch (ValueType.InvalidValueException e) {
-            throw new IllegalStateException("bug in Tailrace: the default of " + path + " is invalid", e);
-        }
-    }
-
     /** Checks a value that is passed to a configuration record. */
     void validate(T value) {
         if (!type.validator().test(Objects.requireNonNull(value, path))) {

@@ -7,7 +7,7 @@ import io.tailrace.contract.config.ExecutorConfig.MissingHandler;
 import io.tailrace.contract.config.RedactConfig.Scrub;
 import io.tailrace.contract.config.RoutesConfig.Default;
 import io.tailrace.contract.config.SubscriptionConfig.From;
-import io.tailrace.contract.config.WebhookSettings.ServerErrors;
+import io.tailrace.contract.config.WebhookConfig.ServerErrors;
 import io.tailrace.contract.name.Namespace;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.record.OutboxMode;
@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * All configuration keys. A key that is declared here is read, checked, shown, and printed on the reference page in this
- * order. A new key is public, for {@link Settings#get}. The keys that the released records hold are not.
+ * order. {@link ConfigReader} passes its value to the record of its section.
  */
 public final class ConfigKeys {
 
@@ -209,7 +209,7 @@ public final class ConfigKeys {
     static final ConfigKey<OutboxMode> OUTBOX_MODE = key(
             "outbox.mode",
             ValueType.oneOf(OutboxMode.class),
-            OutboxConfig.DEFAULT.mode(),
+            OutboxMode.TABLE,
             "How events are written by handlers, and by the client of an application that embeds"
                     + " Tailrace. `table` inserts a row. `message` writes only to the WAL. That leaves nothing to"
                     + " vacuum, but you cannot query the events, or recover them if the replication slot is lost."
@@ -658,7 +658,7 @@ public final class ConfigKeys {
             "The directory with a schema file for each event name and version: a path, which may be"
                     + " relative to the working directory, or `classpath:contracts`. The files can also mark"
                     + " which fields are secret.");
-    public static final ConfigKey<Boolean> CONTRACTS_ROUNDING = key(
+    static final ConfigKey<Boolean> CONTRACTS_ROUNDING = key(
             "contracts.rounding",
             ValueType.BOOLEAN,
             false,
@@ -723,14 +723,14 @@ public final class ConfigKeys {
     static final ConfigKey<Duration> RETENTION_DONE = key(
             "retention.done",
             ValueType.DURATION.between(Duration.ZERO, Duration.ofDays(3650)),
-            RetentionConfig.DEFAULT_DONE,
+            Duration.ofDays(7),
             "How long events, inbox rows, and completed or cancelled commands stay in the tables; 0s"
                     + " keeps them for ever. A longer time makes the tables larger. A shorter time leaves fewer rows"
                     + " for a recovery, and shortens the time in which duplicates are recognized.");
     static final ConfigKey<Duration> RETENTION_DEAD = key(
             "retention.dead",
             ValueType.DURATION.between(Duration.ZERO, Duration.ofDays(3650)),
-            RetentionConfig.DEFAULT_DEAD,
+            Duration.ZERO,
             "How long a dead letter is kept, counted from its last failure; 0s keeps it until it is replayed or"
                     + " discarded. After this time the dead letter expires and its row never takes effect, unless it"
                     + " stops an ordering key. Finished inbox rows stay this long too, or 30 days with 0s, but at"
@@ -738,20 +738,20 @@ public final class ConfigKeys {
     static final ConfigKey<Duration> RETENTION_EVERY = key(
             "retention.every",
             ValueType.DURATION.between(Duration.ofMinutes(1), Duration.ofDays(30)),
-            RetentionConfig.DEFAULT_INTERVAL,
+            Duration.ofHours(6),
             "How often upkeep deletes what has expired. A shorter interval deletes less each time, but"
                     + " searches the tables more often.");
 
     static final ConfigKey<Duration> VERIFY_EVERY = key(
             "verify.every",
             ValueType.DURATION.between(Duration.ZERO, Duration.ofMinutes(30)),
-            VerifyConfig.DEFAULT_INTERVAL,
+            Duration.ofMinutes(5),
             "How often upkeep verifies the rows since its last pass; 0s turns that off. Verifying costs about"
                     + " as much as one more consumer of each topic.");
     static final ConfigKey<Integer> VERIFY_MAX_RECORDS = key(
             "verify.max-records",
             ValueType.NUMBER.between(1, 1_000_000_000),
-            VerifyConfig.DEFAULT_MAX_RECORDS,
+            250_000,
             "The maximum number of raw records that one verification pass covers, which limits the cost"
                     + " of a pass. If there are more records, the pass leaves out the older rows. Raise the value if"
                     + " `tailrace_upkeep_unverified_seconds_total` grows.");
@@ -782,12 +782,12 @@ public final class ConfigKeys {
     static final ConfigKey<String> CONSOLE_HOST = key(
             "console.host",
             AddressParser.LISTEN_HOST,
-            ConsoleConfig.DEFAULT_HOST,
+            "127.0.0.1",
             "The address on which to listen. An address that is not a loopback address requires `console.users`.");
     static final ConfigKey<Integer> CONSOLE_PORT = key(
             "console.port",
             ValueType.NUMBER.between(0, 65_535),
-            ConsoleConfig.DEFAULT_PORT,
+            9480,
             "The port on which to listen; 0 picks a free port.");
     static final ConfigKey<Boolean> CONSOLE_READ_ONLY = key(
             "console.read-only",

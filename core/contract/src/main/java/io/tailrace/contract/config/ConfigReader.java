@@ -25,10 +25,6 @@ import java.util.stream.Collectors;
  */
 public final class ConfigReader {
 
-    // An interval that adapts still has a value, because the released records offer one.
-    private static final Duration NOMINAL_POLL_INTERVAL = Duration.ofMillis(5);
-    private static final Duration NOMINAL_COMMIT_INTERVAL = Duration.ofMillis(20);
-
     private ConfigReader() {}
 
     /**
@@ -48,21 +44,11 @@ public final class ConfigReader {
             Map<String, Integer> lines,
             Surroundings surroundings,
             Function<String, Origin> origins) {
-        return read(tree, surroundings, new ParseContext(ConfigKeys.ALL, lines, surroundings, origins));
-    }
-
-    static Outcome read(Map<String, ?> written, Surroundings surroundings, ParseContext report) {
-        Map<String, Object> tree = new AutoValues(report.keys, report.placeholders).without("", written);
-        Value<TailraceConfig> config = readConfig(
-                ConfigSection.root(tree, report),
-                surroundings,
-                handlers -> new StatedSettings(report.keys, tree, surroundings, handlers));
+        ParseContext report = new ParseContext(lines, surroundings, origins);
+        Value<TailraceConfig> config =
+                readConfig(new AutoValues(report.placeholders).without("", tree), surroundings, report);
         List<Problem> problems = report.problems();
-        if (!problems.isEmpty()) {
-            return new Invalid(problems);
-        }
-        TailraceConfig read = config.get();
-        return new Valid(read.stating(read.stated().with(Settings.asRead(report.settings, read), Set.of())));
+        return problems.isEmpty() ? new Valid(config.get()) : new Invalid(problems);
     }
 
     /**
@@ -87,7 +73,8 @@ public final class ConfigReader {
     }
 
     private static Value<TailraceConfig> readConfig(
-            ConfigSection root, Surroundings surroundings, Function<HandlerSettings, StatedSettings> stated) {
+            Map<String, Object> tree, Surroundings surroundings, ParseContext report) {
+        ConfigSection root = ConfigSection.root(tree, report);
         Value<Namespace> namespace =
                 root.build(ConfigKeys.NAMESPACE, () -> new Namespace(root.get(ConfigKeys.NAMESPACE)));
         Value<List<SourceConfig>> sources = SourceConfigReader.read(root);
@@ -104,7 +91,8 @@ public final class ConfigReader {
         Value<HandlerSettings> handlers = new HandlerSettingsReader(retry, HandlerSettings.NONE)
                 .read(executorSection, subscriptionSections, root.section("limits"));
         Value<ExecutorConfig> executor = readExecutor(executorSection, retry, handlers);
-        InboundReader.check(root.section("inbound"), namespace, sources, router, subscriptionSections.keySet());
+        List<Value<InboundConfig>> inbound =
+                InboundReader.read(root.section("inbound"), namespace, sources, router, subscriptionSections.keySet());
         List<Value<Schedule>> schedules = SchedulesReader.read(root.section("schedules"), sources);
         Value<ContractsConfig> contracts = ContractsReader.read(root.section("contracts"), surroundings);
         Value<RedactConfig> redact = readRedact(root.section("redact"));
@@ -122,6 +110,8 @@ public final class ConfigReader {
                 router.get(),
                 executor.get(),
                 List.copyOf(handlers.get().subscriptions().values()),
+                inbound.stream().map(Value::get).toList(),
+                contracts.get(),
                 redact.get(),
                 retention.get(),
                 http.get(),
@@ -129,7 +119,13 @@ public final class ConfigReader {
                 verify.get(),
                 schedules.stream().map(Value::get).toList(),
                 List.copyOf(handlers.get().limits().values()),
-                stated.apply(handlers.get()).with(contracts.get())));
+                new StatedSettings(
+                        tree,
+                        surroundings,
+                        handlers.get(),
+                        new Settings(
+                                report.settings,
+                                sources.get().stream().map(SourceConfig::name).toList()))));
     }
 
     private static Value<KafkaConfig> readKafka(ConfigSection section) {
@@ -177,13 +173,12 @@ public final class ConfigReader {
 
     private static Value<EngineConfig> readEngine(ConfigSection section) {
         return section.build(() -> new EngineConfig(
-                section.value(ConfigKeys.POLL_INTERVAL).orElse(NOMINAL_POLL_INTERVAL),
+                section.value(ConfigKeys.POLL_INTERVAL).optional(),
                 section.get(ConfigKeys.MAX_BATCH_SIZE),
                 section.get(ConfigKeys.MAX_QUEUE_SIZE),
                 section.get(ConfigKeys.MAX_QUEUE_BYTES),
                 section.get(ConfigKeys.HEARTBEAT_INTERVAL),
-                section.get(ConfigKeys.ENGINE_STOP_TIMEOUT),
-                !section.has(ConfigKeys.POLL_INTERVAL.name())));
+                section.get(ConfigKeys.ENGINE_STOP_TIMEOUT)));
     }
 
     private static Value<RouterConfig> readRouter(
@@ -193,12 +188,11 @@ public final class ConfigReader {
         return section.build(() -> new RouterConfig(
                 routes.get(),
                 retry.get(),
-                section.value(ConfigKeys.COMMIT_INTERVAL).orElse(NOMINAL_COMMIT_INTERVAL),
+                section.value(ConfigKeys.COMMIT_INTERVAL).optional(),
                 section.get(ConfigKeys.THREADS),
                 Path.of(section.get(ConfigKeys.STATE_DIRECTORY)),
                 section.get(ConfigKeys.INSTANCE_ID),
-                section.get(ConfigKeys.STREAMS_ERROR_HEADERS),
-                !section.has(ConfigKeys.COMMIT_INTERVAL.name())));
+                section.get(ConfigKeys.STREAMS_ERROR_HEADERS)));
     }
 
     static Value<RetryPolicy> readRetry(ConfigSection section, ConfigKeys.RetryKeys keys) {
@@ -259,34 +253,37 @@ public final class ConfigReader {
                 timeout, section.has(policy.name()) ? Duration.ZERO : ExecutorConfig.MISSING_HANDLER_TIMEOUT);
     }
 
-    /** Returns the released keys. {@link WebhookSettings} finds the others among the recorded settings. */
     static Value<WebhookConfig> readWebhook(ConfigSection section) {
         Map<String, Secret> headers = section.section("headers").strings().entrySet().stream()
                 .collect(Collectors.toMap(Map.Entry::getKey, header -> Secret.of(header.getValue())));
-        section.derive(
+        Optional<Secret> secret = readWebhookSecret(section, headers.keySet());
+        boolean sendOrigin = section.derive(
                 ConfigKeys.WEBHOOK_SEND_ORIGIN,
                 section.value(ConfigKeys.WEBHOOK_SEND_ORIGIN)
                         .orElse(section.value(ConfigKeys.WEBHOOK_ALLOW_PRIVATE).orElse(false)));
-        readWebhookSecret(section, headers.keySet());
         return section.build(() -> new WebhookConfig(
+                section.path(),
                 Secret.of(section.get(ConfigKeys.WEBHOOK_URL)),
                 section.get(ConfigKeys.WEBHOOK_TIMEOUT),
                 section.get(ConfigKeys.WEBHOOK_CONNECT_TIMEOUT),
                 section.get(ConfigKeys.WEBHOOK_RETRY_AFTER),
                 section.get(ConfigKeys.WEBHOOK_ALLOW_PRIVATE),
-                headers));
+                headers,
+                secret,
+                sendOrigin,
+                // An invalid value is reported already, and must not hide a problem of the URL.
+                section.value(ConfigKeys.WEBHOOK_SERVER_ERRORS).orElse(WebhookConfig.ServerErrors.FAIL)));
     }
 
-    private static void readWebhookSecret(ConfigSection section, Set<String> headers) {
+    private static Optional<Secret> readWebhookSecret(ConfigSection section, Set<String> headers) {
         String name = ConfigKeys.WEBHOOK_SECRET.name();
         String text = section.value(ConfigKeys.WEBHOOK_SECRET).orNull();
         // An empty file or variable is a mistake, and would leave the requests unsigned.
         if (text == null || (text.isEmpty() && !section.isReference(name))) {
-            return;
+            return Optional.empty();
         }
         try {
-            var _ = WebhookSettings.signingKeys(text);
-            section.recordSecret(name, text);
+            var _ = WebhookConfig.signingKeys(text);
         } catch (IllegalArgumentException e) {
             section.report(name, String.valueOf(e.getMessage()));
         }
@@ -294,6 +291,7 @@ public final class ConfigReader {
                 .filter(header -> header.matches("(?i)webhook-(id|timestamp|signature)"))
                 .forEach(header ->
                         section.report("headers." + header, "would replace a part of the signature; remove it"));
+        return Optional.of(section.secret(name, text));
     }
 
     private static Value<RedactConfig> readRedact(ConfigSection section) {

@@ -13,10 +13,7 @@ public final class ConfigReference {
 
     /** Returns the page as Markdown, with a trailing newline. */
     public static String markdown() {
-        return markdown(ConfigKeys.ALL);
-    }
-
-    static String markdown(List<ConfigKey<?>> all) {
+        List<ConfigKey<?>> all = ConfigKeys.ALL;
         StringBuilder page = new StringBuilder("""
                 # Configuration
 

@@ -8,6 +8,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Function;
@@ -38,7 +39,7 @@ final class ConfigSection {
         this.node = node;
         this.report = report;
         report.sections.add(this);
-        for (ConfigKey<?> key : report.keys) {
+        for (ConfigKey<?> key : ConfigKeys.ALL) {
             if (!key.path().equals(prefix + key.name()) || key.name().equals("*")) {
                 continue;
             }
@@ -137,12 +138,6 @@ final class ConfigSection {
     Secret secret(String name, String text) {
         Object raw = node.get(name);
         return raw instanceof Secret given ? given : report.placeholders.secret(String.valueOf(raw), text);
-    }
-
-    /** Records a key's value as a {@link #secret}, so that its reader sees a file change. */
-    void recordSecret(String name, String text) {
-        report.settings.computeIfPresent(
-                pathOf(name), (any, read) -> read.with(secret(name, text), text, read.origin()));
     }
 
     /** Whether a key's value comes from elsewhere, such as a variable or a file. */
@@ -281,7 +276,7 @@ final class ConfigSection {
     }
 
     private void record(String declaredAs, String name, Object written, String text) {
-        report.keys.stream()
+        ConfigKeys.ALL.stream()
                 .filter(key -> key.path().equals(prefix + declaredAs))
                 .forEach(key -> report.record(pathOf(name), key, written, text, text));
     }
@@ -395,6 +390,11 @@ final class ConfigSection {
         /** Substitutes a fallback for a missing value, so that validation can continue. */
         T orElse(T other) {
             return orNull == null ? other : orNull;
+        }
+
+        /** Is empty for a key without a default that is not stated. */
+        Optional<T> optional() {
+            return Optional.ofNullable(orNull);
         }
 
         T get() {

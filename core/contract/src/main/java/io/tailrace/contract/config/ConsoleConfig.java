@@ -12,9 +12,6 @@ import java.util.Map;
 public record ConsoleConfig(
         boolean enabled, String host, int port, boolean readOnly, boolean showPayloads, Map<String, Secret> users) {
 
-    static final String DEFAULT_HOST = "127.0.0.1";
-    static final int DEFAULT_PORT = 9480;
-
     public ConsoleConfig {
         ConfigKeys.CONSOLE_PORT.validate(port);
         users = Map.copyOf(users);
@@ -32,11 +29,6 @@ public record ConsoleConfig(
             throw new IllegalArgumentException(
                     "a console on a host other than a loopback address needs users; add console.users, or set console.host to 127.0.0.1");
         }
-    }
-
-    /** Returns the settings of a file without a {@code console} section. */
-    public static ConsoleConfig byDefault() {
-        return new ConsoleConfig(false, DEFAULT_HOST, DEFAULT_PORT, true, false, Map.of());
     }
 
     /** Returns whether only this machine can connect. */

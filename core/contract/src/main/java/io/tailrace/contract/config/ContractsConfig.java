@@ -10,8 +10,21 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** The section {@code contracts}, with the contracts as they were when the configuration was read. Immutable. */
-public final class ContractsConfig {
+/**
+ * The section {@code contracts}, with the contracts as they were when the configuration was read.
+ *
+ * @param directory may be empty
+ * @param contracts {@link Contracts#NONE} if no directory is configured
+ * @param rounding whether times and floats get their schema's precision; already applied to {@code contracts}
+ * @param encodedTopics the names and patterns of the destinations that are encoded; there is a registry if there are any
+ */
+public record ContractsConfig(
+        String directory,
+        Contracts contracts,
+        boolean rounding,
+        Optional<RegistrySettings> registry,
+        List<String> encodedTopics,
+        Subjects subjects) {
 
     /** How the registry's subjects are named. */
     public enum Subjects {
@@ -20,64 +33,18 @@ public final class ContractsConfig {
         RECORD
     }
 
-    static final ContractsConfig NONE =
-            new ContractsConfig("", Contracts.NONE, Optional.empty(), List.of(), Subjects.TOPIC_RECORD);
-
-    private final String directory;
-    private final Contracts contracts;
-    private final Optional<RegistrySettings> registry;
-    private final List<String> topics;
-    private final Subjects subjects;
-
-    ContractsConfig(
-            String directory,
-            Contracts contracts,
-            Optional<RegistrySettings> registry,
-            List<String> topics,
-            Subjects subjects) {
-        this.directory = directory;
-        this.contracts = contracts;
-        this.registry = registry;
-        this.topics = List.copyOf(topics);
-        this.subjects = subjects;
-    }
-
-    /** No method of {@link TailraceConfig} does this, because its signatures are released API. */
-    public static ContractsConfig of(TailraceConfig config) {
-        return config.stated().contracts();
-    }
-
-    /** Returns the value of {@code contracts.directory}, which may be empty. */
-    public String directory() {
-        return directory;
-    }
-
-    /** Returns {@link Contracts#NONE} if no directory is configured. */
-    public Contracts contracts() {
-        return contracts;
-    }
-
-    public Optional<RegistrySettings> registry() {
-        return registry;
-    }
-
-    /** Returns the names and patterns of the destinations that are encoded. There is a registry if there are any. */
-    public List<String> encodedTopics() {
-        return topics;
+    public ContractsConfig {
+        encodedTopics = List.copyOf(encodedTopics);
     }
 
     /** Whether the router encodes the events that it sends to this destination. */
     public boolean encodes(String topic) {
-        for (String pattern : topics) {
+        for (String pattern : encodedTopics) {
             if (pattern.indexOf('*') < 0 ? pattern.equals(topic) : new NamePattern(pattern).matches(topic)) {
                 return true;
             }
         }
         return false;
-    }
-
-    public Subjects subjects() {
-        return subjects;
     }
 
     /** Returns the subject under which the registry keeps a contract's schema for a destination. */
@@ -106,5 +73,12 @@ public final class ContractsConfig {
             }
         }
         return events.equals(redact.events()) ? redact : new RedactConfig(events, redact.commands(), redact.scrub());
+    }
+
+    /** Leaves out the registry, whose address is never printed. */
+    @Override
+    public String toString() {
+        return "ContractsConfig[directory=%s, rounding=%s, encodedTopics=%s, subjects=%s]"
+                .formatted(directory, rounding, encodedTopics, subjects);
     }
 }

@@ -30,6 +30,7 @@ final class ContractsReader {
         return section.build(() -> new ContractsConfig(
                 section.get(ConfigKeys.CONTRACTS_DIRECTORY),
                 contracts.get().withRounding(section.get(ConfigKeys.CONTRACTS_ROUNDING)),
+                section.get(ConfigKeys.CONTRACTS_ROUNDING),
                 settings,
                 topics,
                 registry.get(ConfigKeys.REGISTRY_SUBJECTS)));
@@ -71,7 +72,8 @@ final class ContractsReader {
             }
             return Optional.empty();
         }
-        return Optional.ofNullable(registry.value(ConfigKeys.REGISTRY_URL).orNull())
+        return registry.value(ConfigKeys.REGISTRY_URL)
+                .optional()
                 .map(urls -> Stream.of(urls.split(",", -1)).map(URI::create).toList())
                 .map(urls -> new RegistrySettings(urls, authorization, headers, ssl));
     }

@@ -1,29 +1,29 @@
 package io.tailrace.contract.config;
 
 import java.time.Duration;
+import java.util.Optional;
 
 /**
  * Settings of the engine, which copies rows from the WAL to Kafka.
  *
- * @param pollInterval how long a partial batch waits for more rows; unused if {@code pacesCommits} is set
+ * @param pollInterval how long a partial batch waits for more rows; empty if the pauses between commits adapt to
+ *     what the commits cost
  * @param maxBatchSize maximum rows per batch
  * @param maxQueueSize maximum rows read ahead; must exceed {@code maxBatchSize}
  * @param maxQueueBytes maximum bytes read ahead; bounds heap use with large payloads
  * @param heartbeatInterval time between transactional heartbeats, which advance the slot while the tables are idle
  * @param stopTimeout how long shutdown waits for Debezium
- * @param pacesCommits whether the time between commits adapts to what they cost
  */
 public record EngineConfig(
-        Duration pollInterval,
+        Optional<Duration> pollInterval,
         int maxBatchSize,
         int maxQueueSize,
         long maxQueueBytes,
         Duration heartbeatInterval,
-        Duration stopTimeout,
-        boolean pacesCommits) {
+        Duration stopTimeout) {
 
     public EngineConfig {
-        ConfigKeys.POLL_INTERVAL.validate(pollInterval);
+        pollInterval.ifPresent(ConfigKeys.POLL_INTERVAL::validate);
         ConfigKeys.MAX_BATCH_SIZE.validate(maxBatchSize);
         ConfigKeys.MAX_QUEUE_SIZE.validate(maxQueueSize);
         ConfigKeys.MAX_QUEUE_BYTES.validate(maxQueueBytes);

@@ -5,10 +5,12 @@ import io.tailrace.contract.name.RowName;
 import io.tailrace.contract.retry.RetryPolicy;
 import io.tailrace.contract.route.OnDeadLetter;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedSet;
+import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
@@ -22,7 +24,7 @@ import java.util.TreeSet;
  * @param stopTimeout how long shutdown waits for running handlers
  * @param switchedOff command names or patterns disabled in this process, each with a reason; their commands wait
  * @param externalLease how long an external handler's claim lasts without renewal
- * @param webhooks webhooks by command name or {@link NamePattern}
+ * @param webhooks webhooks by command name or {@link NamePattern}, sorted
  * @param onDeadLetter whether dead commands stop their keys
  * @param missingHandlerTimeout how long a name waits for a handler before {@link MissingHandler#DEAD} applies
  */
@@ -59,7 +61,7 @@ public record ExecutorConfig(
         Objects.requireNonNull(onDeadLetter, "onDeadLetter");
         retryByName = Map.copyOf(retryByName);
         switchedOff = Map.copyOf(switchedOff);
-        webhooks = Map.copyOf(webhooks);
+        webhooks = Collections.unmodifiableMap(new TreeMap<>(webhooks));
         ConfigKeys.WORKERS.validate(workers);
         ConfigKeys.HANDLER_TIMEOUT.validate(handlerTimeout);
         ConfigKeys.EXECUTOR_STOP_TIMEOUT.validate(stopTimeout);

@@ -10,6 +10,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -82,6 +83,9 @@ final class HandlerSettingsReader {
                 hasEvents ? section.strings(ConfigKeys.SUBSCRIPTION_EVENTS) : Value.of(List.of("*"));
         Value<RetryPolicy> retry = ConfigReader.readRetry(section.section("retry"), ConfigKeys.SUBSCRIPTION_RETRY);
         Map<String, String> switchedOff = ConfigReader.readSwitchedOff(section, RowName::event);
+        Optional<WebhookConfig> webhook = section.has("webhook")
+                ? ConfigReader.readWebhook(section.section("webhook")).optional()
+                : Optional.empty();
         Value<SubscriptionConfig> subscription = section.build(() -> new SubscriptionConfig(
                 name,
                 events.get(),
@@ -93,10 +97,8 @@ final class HandlerSettingsReader {
                 new MissingConfig(
                         section.get(ConfigKeys.SUBSCRIPTION_ON_MISSING_HANDLER),
                         switchedOff,
-                        ConfigReader.readMissingHandlerTimeout(section))));
-        if (section.has("webhook")) {
-            var _ = ConfigReader.readWebhook(section.section("webhook"));
-        }
+                        ConfigReader.readMissingHandlerTimeout(section)),
+                webhook));
         if (hasEvents) {
             subscriptions.putIfAbsent(name, subscription);
         } else if (section.has("webhook")) {

@@ -2,8 +2,6 @@ package io.tailrace.contract.config;
 
 import io.tailrace.contract.name.RowName;
 import io.tailrace.contract.name.Topics;
-import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
@@ -16,6 +14,7 @@ import java.util.regex.Pattern;
  * @param trustRoles whether the sender's user roles are kept
  * @param eventId a template or {@link #BY_POSITION}; empty unless it is stated
  * @param key a template or {@link #NO_KEY}; empty unless it is stated
+ * @param source the name of the source that stores the events; empty unless it is stated
  */
 public record InboundConfig(
         String name,
@@ -24,7 +23,8 @@ public record InboundConfig(
         boolean trustRoles,
         Encoding encoding,
         Optional<String> eventId,
-        Optional<String> key) {
+        Optional<String> key,
+        Optional<String> source) {
 
     /** The {@code event-id} with which every record is an event of its own. */
     public static final String BY_POSITION = "position";
@@ -41,7 +41,6 @@ public record InboundConfig(
     }
 
     private static final Pattern NAME = Pattern.compile("[a-z][a-z0-9_-]{0,59}");
-    private static final String TOPICS = "." + ConfigKeys.INBOUND_TOPICS.name();
 
     public InboundConfig {
         topics = List.copyOf(topics);
@@ -72,45 +71,20 @@ public record InboundConfig(
         }
     }
 
-    /** Creates an entry that states neither the id nor the key. */
-    public InboundConfig(String name, List<String> topics, String eventName, boolean trustRoles, Encoding encoding) {
-        this(name, topics, eventName, trustRoles, encoding, Optional.empty(), Optional.empty());
-    }
-
     /**
      * Returns the entries whose events the sources of this configuration store, sorted by name. For one source, pass its
      * copy from {@link TailraceConfig#of(SourceConfig)}.
      */
     public static List<InboundConfig> of(TailraceConfig config) {
-        Settings settings = Settings.of(config);
-        List<InboundConfig> entries = new ArrayList<>();
-        for (String name : names(settings)) {
-            boolean isHere = stated(settings, name, ConfigKeys.INBOUND_SOURCE)
-                    .map(source -> config.sources().stream()
-                            .anyMatch(each -> each.name().equals(source)))
-                    .orElse(true);
-            if (isHere) {
-                entries.add(new InboundConfig(
-                        name,
-                        split(settings.get(ConfigKeys.INBOUND_TOPICS, name)),
-                        settings.get(ConfigKeys.INBOUND_EVENT_NAME, name),
-                        settings.get(ConfigKeys.INBOUND_TRUST_ROLES, name),
-                        settings.get(ConfigKeys.INBOUND_ENCODING, name),
-                        stated(settings, name, ConfigKeys.INBOUND_EVENT_ID),
-                        stated(settings, name, ConfigKeys.INBOUND_KEY)));
-            }
-        }
-        return List.copyOf(entries);
+        List<String> sources = config.sources().stream().map(SourceConfig::name).toList();
+        return config.inbound().stream()
+                .filter(entry -> entry.source().map(sources::contains).orElse(true))
+                .toList();
     }
 
     /** Whether any source receives events, also one that this copy of the configuration leaves out. */
     public static boolean isConfigured(TailraceConfig config) {
-        return !names(Settings.of(config)).isEmpty();
-    }
-
-    /** Whether the entry names its source, as it must if there are several. */
-    public static boolean statesSource(TailraceConfig config, String name) {
-        return stated(Settings.of(config), name, ConfigKeys.INBOUND_SOURCE).isPresent();
+        return !config.inbound().isEmpty();
     }
 
     public Optional<RecordTemplate> idTemplate() {
@@ -123,23 +97,5 @@ public record InboundConfig(
 
     private static Optional<RecordTemplate> templateOf(Optional<String> setting, String keyword) {
         return setting.filter(text -> !text.equals(keyword)).map(RecordTemplate::new);
-    }
-
-    private static Optional<String> stated(Settings settings, String name, ConfigKey<String> key) {
-        return settings.find("inbound." + name + "." + key.name())
-                .map(Setting::parsed)
-                .map(String.class::cast);
-    }
-
-    static List<String> split(String topics) {
-        return Arrays.stream(topics.split(",", -1)).map(String::strip).toList();
-    }
-
-    private static List<String> names(Settings settings) {
-        return settings.below("inbound").keySet().stream()
-                .filter(key -> key.endsWith(TOPICS))
-                .map(key -> key.substring(0, key.length() - TOPICS.length()))
-                .sorted()
-                .toList();
     }
 }

@@ -7,11 +7,10 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** Checks the section {@code inbound}. {@link InboundConfig#of} later finds its values among the recorded settings. */
+/** Reads the section {@code inbound}, and checks its entries against the sources, the topics and the routes. */
 final class InboundReader {
 
     private final Topics topics;
@@ -27,16 +26,16 @@ final class InboundReader {
         this.subscriptions = subscriptions;
     }
 
-    static void check(
+    static List<Value<InboundConfig>> read(
             ConfigSection all,
             Value<Namespace> namespace,
             Value<List<SourceConfig>> sources,
             Value<RouterConfig> router,
             Set<String> subscriptions) {
         Map<ConfigSection, Value<InboundConfig>> entries = new LinkedHashMap<>();
-        all.sections().forEach((name, section) -> entries.put(section, section.build(() -> read(name, section))));
+        all.sections().forEach((name, section) -> entries.put(section, section.build(() -> readEntry(name, section))));
         if (entries.isEmpty() || namespace.orNull() == null || sources.orNull() == null) {
-            return;
+            return List.copyOf(entries.values());
         }
         InboundReader reader = new InboundReader(
                 new Topics(namespace.get()),
@@ -50,21 +49,25 @@ final class InboundReader {
         if (router.orNull() != null) {
             reader.checkRules(all, router.get().routes());
         }
+        return List.copyOf(entries.values());
     }
 
-    private static InboundConfig read(String name, ConfigSection section) {
+    private static InboundConfig readEntry(String name, ConfigSection section) {
         return new InboundConfig(
                 name,
-                InboundConfig.split(section.get(ConfigKeys.INBOUND_TOPICS)),
+                Stream.of(section.get(ConfigKeys.INBOUND_TOPICS).split(",", -1))
+                        .map(String::strip)
+                        .toList(),
                 section.get(ConfigKeys.INBOUND_EVENT_NAME),
                 section.get(ConfigKeys.INBOUND_TRUST_ROLES),
                 section.get(ConfigKeys.INBOUND_ENCODING),
-                Optional.ofNullable(section.value(ConfigKeys.INBOUND_EVENT_ID).orNull()),
-                Optional.ofNullable(section.value(ConfigKeys.INBOUND_KEY).orNull()));
+                section.value(ConfigKeys.INBOUND_EVENT_ID).optional(),
+                section.value(ConfigKeys.INBOUND_KEY).optional(),
+                section.value(ConfigKeys.INBOUND_SOURCE).optional());
     }
 
     private void checkEntry(ConfigSection section, InboundConfig entry) {
-        String source = section.value(ConfigKeys.INBOUND_SOURCE).orElse(sources.size() == 1 ? sources.get(0) : "");
+        String source = entry.source().orElse(sources.size() == 1 ? sources.get(0) : "");
         if (!sources.contains(source)) {
             section.report(
                     "must name the source that stores its events; set source to " + String.join(" or ", sources));

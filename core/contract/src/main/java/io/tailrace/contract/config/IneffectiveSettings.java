@@ -93,7 +93,7 @@ public final class IneffectiveSettings {
     }
 
     private void checkContracts() {
-        Contracts contracts = ContractsConfig.of(config).contracts();
+        Contracts contracts = config.contracts().contracts();
         contracts.doubts().forEach(doubt -> warnings.add("contracts.directory has an unclear contract, " + doubt));
         contracts.all().stream()
                 .filter(contract -> !contract.warnings().isEmpty())
@@ -113,7 +113,7 @@ public final class IneffectiveSettings {
         if (routes.byDefault() == RoutesConfig.Default.CONTEXT) {
             templates.add(config.topicNames().defaultDestination("{context}"));
         }
-        for (String entry : ContractsConfig.of(config).encodedTopics()) {
+        for (String entry : config.contracts().encodedTopics()) {
             if (templates.stream().noneMatch(template -> new TopicTemplate(template).mayMatch(entry))) {
                 String fix = SpellingSuggestion.ofName(entry, templates)
                         .map(meant -> "did you mean " + meant + "?")

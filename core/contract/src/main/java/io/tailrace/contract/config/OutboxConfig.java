@@ -10,8 +10,6 @@ import java.util.Objects;
  */
 public record OutboxConfig(OutboxMode mode) {
 
-    public static final OutboxConfig DEFAULT = new OutboxConfig(OutboxMode.TABLE);
-
     public OutboxConfig {
         Objects.requireNonNull(mode, "mode");
     }

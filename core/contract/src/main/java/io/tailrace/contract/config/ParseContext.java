@@ -13,7 +13,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Collects the problems and the settings of all sections of one configuration. Single use. */
 final class ParseContext {
-    final List<ConfigKey<?>> keys;
     final PlaceholderResolver placeholders;
     final List<ConfigSection> sections = new ArrayList<>();
     final Map<String, Setting> settings = new HashMap<>();
@@ -23,12 +22,7 @@ final class ParseContext {
     private final List<Problem> problems = new ArrayList<>();
 
     /** @param origins tells who has stated a key */
-    ParseContext(
-            List<ConfigKey<?>> keys,
-            Map<String, Integer> lines,
-            Surroundings surroundings,
-            Function<String, Origin> origins) {
-        this.keys = keys;
+    ParseContext(Map<String, Integer> lines, Surroundings surroundings, Function<String, Origin> origins) {
         this.lines = lines;
         this.placeholders = new PlaceholderResolver(surroundings);
         this.origins = origins;
@@ -71,7 +65,7 @@ final class ParseContext {
     /** Returns the paths of all keys and their enclosing sections. */
     List<String> knownPaths() {
         Set<String> paths = new LinkedHashSet<>();
-        for (ConfigKey<?> key : keys) {
+        for (ConfigKey<?> key : ConfigKeys.ALL) {
             String path = key.path().replace(".*", "");
             paths.add(path);
             for (int dot = path.indexOf('.'); dot >= 0; dot = path.indexOf('.', dot + 1)) {

@@ -12,10 +12,6 @@ import java.time.Instant;
  */
 public record RetentionConfig(Duration done, Duration dead, Duration every) {
 
-    static final Duration DEFAULT_DONE = Duration.ofDays(7);
-    static final Duration DEFAULT_DEAD = Duration.ZERO;
-    static final Duration DEFAULT_INTERVAL = Duration.ofHours(6);
-
     /** As long as topics keep an event by default, and so could bring it again. */
     private static final Duration DEFAULT_INBOX = Duration.ofDays(30);
 
@@ -29,10 +25,6 @@ public record RetentionConfig(Duration done, Duration dead, Duration every) {
     public Duration inbox() {
         Duration least = dead.isZero() ? DEFAULT_INBOX : dead;
         return done.isZero() || done.compareTo(least) >= 0 ? done : least;
-    }
-
-    public static RetentionConfig byDefault() {
-        return new RetentionConfig(DEFAULT_DONE, DEFAULT_DEAD, DEFAULT_INTERVAL);
     }
 
     /**

@@ -44,9 +44,9 @@ public final class Setting {
         return MASK.equals(text);
     }
 
-    @Nullable
-    Object parsed() {
-        return parsed;
+    /** Compares the parsed values, so that {@code 60s} does not differ from {@code 1m}. */
+    boolean differsFrom(Setting other) {
+        return !Objects.equals(parsed, other.parsed);
     }
 
     /** Returns the path with its names and indexes, such as {@code sources[1].host}. */

@@ -20,62 +20,31 @@ public final class StatedSettings {
     private static final List<List<String>> DECLARABLE =
             List.of(List.of("subscriptions"), List.of("limits"), List.of("executor", "retry-by-name"));
 
-    static final StatedSettings IN_CODE =
-            new StatedSettings(ConfigKeys.ALL, Map.of(), ConfigReader.WithoutFiles.EMPTY, HandlerSettings.NONE);
-
     /** The values under {@link #DECLARABLE}, by path. An empty section has an empty map. */
     private final Map<List<String>, Object> values = new LinkedHashMap<>();
 
     private final Set<List<String>> declaredKeys = new HashSet<>();
-    private final List<ConfigKey<?>> keys;
     private final Surroundings surroundings;
     private final HandlerSettings asRead;
-
-    /** Carried here, because every copy of a configuration keeps this component. */
     private final Settings settings;
 
-    private final ContractsConfig contracts;
-
-    StatedSettings(List<ConfigKey<?>> keys, Map<String, ?> tree, Surroundings surroundings, HandlerSettings asRead) {
-        this(keys, surroundings, asRead, Settings.NONE, ContractsConfig.NONE);
-        tree.forEach((name, node) -> collect(List.of(name), node));
-    }
-
-    private StatedSettings(
-            List<ConfigKey<?>> keys,
-            Surroundings surroundings,
-            HandlerSettings asRead,
-            Settings settings,
-            ContractsConfig contracts) {
-        this.keys = keys;
+    StatedSettings(Map<String, ?> tree, Surroundings surroundings, HandlerSettings asRead, Settings settings) {
         this.surroundings = surroundings;
         this.asRead = asRead;
         this.settings = settings;
-        this.contracts = contracts;
+        tree.forEach((name, node) -> collect(List.of(name), node));
     }
 
-    StatedSettings with(Settings changed, Set<List<String>> declared) {
-        return copy(changed, contracts, declared);
-    }
-
-    StatedSettings with(ContractsConfig loaded) {
-        return copy(settings, loaded, Set.of());
-    }
-
-    private StatedSettings copy(Settings changed, ContractsConfig loaded, Set<List<String>> declared) {
-        StatedSettings copy = new StatedSettings(keys, surroundings, asRead, changed, loaded);
+    /** Returns a copy in which some keys have another text or origin. */
+    StatedSettings with(Map<String, Setting> changes) {
+        StatedSettings copy = new StatedSettings(Map.of(), surroundings, asRead, settings.with(changes));
         copy.values.putAll(values);
         copy.declaredKeys.addAll(declaredKeys);
-        copy.declaredKeys.addAll(declared);
         return copy;
     }
 
     Settings settings() {
         return settings;
-    }
-
-    ContractsConfig contracts() {
-        return contracts;
     }
 
     private void collect(List<String> path, @Nullable Object node) {
@@ -91,8 +60,8 @@ public final class StatedSettings {
 
     /** Whether a key of the section {@code topics}, such as {@code partitions}, was left to its default. */
     public boolean omitsTopics(String key) {
-        return settings.find("topics." + key)
-                .map(setting -> setting.origin().kind())
+        return settings.originOf("topics." + key)
+                .map(Origin::kind)
                 .filter(kind -> kind == Origin.Kind.DEFAULT || kind == Origin.Kind.FITTED)
                 .isPresent();
     }
@@ -104,8 +73,8 @@ public final class StatedSettings {
 
     /** Whether neither the configuration nor a handler says where this subscription starts. */
     public boolean omitsFromOf(String subscription) {
-        return settings.find("subscriptions." + subscription + ".from")
-                .filter(setting -> setting.origin().kind() == Origin.Kind.DEFAULT)
+        return settings.originOf("subscriptions." + subscription + ".from")
+                .filter(origin -> origin.kind() == Origin.Kind.DEFAULT)
                 .isPresent();
     }
 
@@ -130,7 +99,7 @@ public final class StatedSettings {
     }
 
     ConfigReader.Outcome complete(TailraceConfig config, Map<List<String>, Object> declared) {
-        ParseContext report = new ParseContext(keys, Map.of(), surroundings, this::originBesideHandlers);
+        ParseContext report = new ParseContext(Map.of(), surroundings, this::originBesideHandlers);
         HandlerSettings current = HandlerSettings.of(config);
         Map<String, Object> tree = new LinkedHashMap<>();
         declared.forEach((path, value) -> {
@@ -167,15 +136,14 @@ public final class StatedSettings {
                 .keySet()
                 .removeIf(key -> entryOf(List.of(key.split("\\.", -1))).isEmpty()
                         || originBesideHandlers(key).kind() == Origin.Kind.FITTED);
-        TailraceConfig complete = merged.get().applyTo(config);
-        return new ConfigReader.Valid(
-                complete.stating(with(Settings.changed(config, complete, report.settings), declared.keySet())));
+        StatedSettings completed = with(report.settings);
+        completed.declaredKeys.addAll(declared.keySet());
+        return new ConfigReader.Valid(merged.get().applyTo(config).stating(completed));
     }
 
     /** Handlers supply only the keys that nobody else has stated. */
     private Origin originBesideHandlers(String key) {
-        return settings.find(key)
-                .map(Setting::origin)
+        return settings.originOf(key)
                 .filter(origin -> origin.kind() != Origin.Kind.DEFAULT)
                 .orElse(Origin.HANDLER);
     }

@@ -10,6 +10,7 @@ import io.tailrace.contract.route.RoutePattern;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 
 /**
@@ -22,6 +23,7 @@ import java.util.Set;
  * @param retry the retry policy
  * @param onDeadLetter whether a dead event stops its key within this subscription
  * @param missing treatment of events whose handler is missing or disabled
+ * @param webhook gets all events of the subscription, in place of Java handlers
  */
 public record SubscriptionConfig(
         String name,
@@ -30,7 +32,8 @@ public record SubscriptionConfig(
         int workers,
         RetryPolicy retry,
         OnDeadLetter onDeadLetter,
-        MissingConfig missing) {
+        MissingConfig missing,
+        Optional<WebhookConfig> webhook) {
 
     /** The start position of a subscription that has never run. */
     public enum From {
@@ -45,6 +48,7 @@ public record SubscriptionConfig(
         Objects.requireNonNull(retry, "retry");
         Objects.requireNonNull(onDeadLetter, "onDeadLetter");
         Objects.requireNonNull(missing, "missing");
+        Objects.requireNonNull(webhook, "webhook");
         events = List.copyOf(events);
         ConfigKeys.SUBSCRIPTION_WORKERS.validate(workers);
         if (!Topics.isSubscriptionName(name)) {
@@ -74,17 +78,27 @@ public record SubscriptionConfig(
 
     /** Creates a subscription with the default treatment of dead letters and missing handlers. */
     public SubscriptionConfig(String name, List<String> events, From from, int workers, RetryPolicy retry) {
-        this(name, events, from, workers, retry, OnDeadLetter.AUTO, MissingConfig.DEFAULT);
+        this(name, events, from, workers, retry, OnDeadLetter.AUTO, MissingConfig.DEFAULT, Optional.empty());
     }
 
     /** Returns a copy with the given dead letter behaviour. */
     public SubscriptionConfig with(OnDeadLetter changed) {
-        return new SubscriptionConfig(name, events, from, workers, retry, changed, missing);
+        return new SubscriptionConfig(name, events, from, workers, retry, changed, missing, webhook);
     }
 
     /** Returns a copy with the given treatment of missing handlers. */
     public SubscriptionConfig with(MissingConfig changed) {
-        return new SubscriptionConfig(name, events, from, workers, retry, onDeadLetter, changed);
+        return new SubscriptionConfig(name, events, from, workers, retry, onDeadLetter, changed, webhook);
+    }
+
+    /** Returns a copy with the given webhook. */
+    public SubscriptionConfig with(WebhookConfig changed) {
+        return new SubscriptionConfig(name, events, from, workers, retry, onDeadLetter, missing, Optional.of(changed));
+    }
+
+    /** Returns a copy with the given number of workers. */
+    public SubscriptionConfig withWorkers(int count) {
+        return new SubscriptionConfig(name, events, from, count, retry, onDeadLetter, missing, webhook);
     }
 
     /** Whether one of the subscription's patterns matches the event. */

@@ -7,6 +7,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -16,10 +17,12 @@ import java.util.stream.Stream;
  * <p>A configuration may have several sources. Code that works on one database, such as an engine or executor, receives
  * the single-source copy from {@link #of(SourceConfig)}.
  *
- * <p>This record and those of its sections get no further components. A new key is read from {@code Settings}.
+ * <p>Read a configuration from a file or {@code Properties}. This record and those of its sections gain a component
+ * with each new key, so their constructors may change in any release.
  *
  * @param sources at least one, in file order, with distinct names and tables
  * @param subscriptions sorted by name, with distinct names
+ * @param inbound those of all sources, also in a single-source copy; sorted by name
  * @param schedules those of all sources, also in a single-source copy
  * @param limits with distinct names; each source is counted separately
  * @param stated which keys were written, and which were left to defaults
@@ -34,6 +37,8 @@ public record TailraceConfig(
         RouterConfig router,
         ExecutorConfig executor,
         List<SubscriptionConfig> subscriptions,
+        List<InboundConfig> inbound,
+        ContractsConfig contracts,
         RedactConfig redact,
         RetentionConfig retention,
         HttpConfig http,
@@ -53,8 +58,9 @@ public record TailraceConfig(
         Objects.requireNonNull(router, "router");
         Objects.requireNonNull(executor, "executor");
         subscriptions = List.copyOf(subscriptions);
+        inbound = List.copyOf(inbound);
         // Here, so that no copy with other redaction settings loses the secrets of the contracts.
-        redact = stated.contracts().addSecretsTo(Objects.requireNonNull(redact, "redact"));
+        redact = contracts.addSecretsTo(Objects.requireNonNull(redact, "redact"));
         Objects.requireNonNull(retention, "retention");
         Objects.requireNonNull(http, "http");
         Objects.requireNonNull(console, "console");
@@ -74,36 +80,6 @@ public record TailraceConfig(
         SourceConflicts.find(sourcesByPath).forEach((path, problem) -> {
             throw new IllegalArgumentException(path + " " + problem);
         });
-    }
-
-    /** Creates a single-source configuration in table mode, with the defaults of all other sections. */
-    public TailraceConfig(
-            Namespace namespace,
-            SourceConfig source,
-            KafkaConfig kafka,
-            TopicsConfig topics,
-            EngineConfig engine,
-            RouterConfig router,
-            ExecutorConfig executor,
-            HttpConfig http) {
-        this(
-                namespace,
-                List.of(source),
-                kafka,
-                topics,
-                OutboxConfig.DEFAULT,
-                engine,
-                router,
-                executor,
-                List.of(),
-                RedactConfig.NONE,
-                RetentionConfig.byDefault(),
-                http,
-                ConsoleConfig.byDefault(),
-                VerifyConfig.byDefault(),
-                List.of(),
-                List.of(),
-                StatedSettings.IN_CODE);
     }
 
     /** Returns a copy with the given outbox settings. */
@@ -157,6 +133,8 @@ public record TailraceConfig(
                 section instanceof RouterConfig other ? other : router,
                 section instanceof ExecutorConfig other ? other : executor,
                 subscriptions,
+                inbound,
+                contracts,
                 section instanceof RedactConfig other ? other : redact,
                 section instanceof RetentionConfig other ? other : retention,
                 http,
@@ -197,6 +175,8 @@ public record TailraceConfig(
                 router,
                 executor,
                 newSubscriptions,
+                inbound,
+                contracts,
                 redact,
                 retention,
                 http,
@@ -214,6 +194,13 @@ public record TailraceConfig(
 
     public List<String> subscriptionNames() {
         return subscriptions.stream().map(SubscriptionConfig::name).toList();
+    }
+
+    /** Returns the webhooks of the subscriptions that have one, sorted by the subscription's name. */
+    public Map<String, WebhookConfig> subscriptionWebhooks() {
+        Map<String, WebhookConfig> webhooks = new TreeMap<>();
+        subscriptions.forEach(each -> each.webhook().ifPresent(webhook -> webhooks.put(each.name(), webhook)));
+        return webhooks;
     }
 
     /** Returns the names of all channels: events, commands, then each subscription. */

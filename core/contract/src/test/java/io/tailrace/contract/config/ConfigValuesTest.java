@@ -159,8 +159,7 @@ class ConfigValuesTest {
     @Test
     void engineDefaults() {
         Duration five = Duration.ofSeconds(5);
-        assertThat(DEFAULTS.engine())
-                .isEqualTo(new EngineConfig(Duration.ofMillis(5), 2048, 8192, 64 << 20, five, five, true));
+        assertThat(DEFAULTS.engine()).isEqualTo(new EngineConfig(Optional.empty(), 2048, 8192, 64 << 20, five, five));
     }
 
     @Test
@@ -174,13 +173,12 @@ class ConfigValuesTest {
                                 "engine.stop-timeout", "9s"))
                         .engine())
                 .isEqualTo(new EngineConfig(
-                        Duration.ofMillis(20),
+                        Optional.of(Duration.ofMillis(20)),
                         100,
                         200,
                         1L << 30,
                         Duration.ofMinutes(1),
-                        Duration.ofSeconds(9),
-                        false));
+                        Duration.ofSeconds(9)));
     }
 
     @Test
@@ -189,12 +187,11 @@ class ConfigValuesTest {
                 .isEqualTo(new RouterConfig(
                         new RoutesConfig(Default.CONTEXT, List.of()),
                         RetryPolicy.EVENTS,
-                        Duration.ofMillis(20),
+                        Optional.empty(),
                         1,
                         Path.of(".tailrace/state"),
                         "tailrace-1",
-                        false,
-                        true));
+                        false));
     }
 
     @Test
@@ -217,12 +214,11 @@ class ConfigValuesTest {
                         new RoutesConfig(
                                 Default.NONE, false, List.of(new RoutesConfig.Rule("sales.*", "sales-{name}", false))),
                         new RetryPolicy(Duration.ofSeconds(1), Duration.ofSeconds(2), 3),
-                        Duration.ofMillis(100),
+                        Optional.of(Duration.ofMillis(100)),
                         4,
                         Path.of("/var/lib/tailrace"),
                         "r7",
-                        true,
-                        false));
+                        true));
     }
 
     @Test
@@ -293,8 +289,7 @@ class ConfigValuesTest {
     @Test
     void retentionDefaults() {
         assertThat(DEFAULTS.retention())
-                .isEqualTo(new RetentionConfig(Duration.ofDays(7), Duration.ZERO, Duration.ofHours(6)))
-                .isEqualTo(RetentionConfig.byDefault());
+                .isEqualTo(new RetentionConfig(Duration.ofDays(7), Duration.ZERO, Duration.ofHours(6)));
     }
 
     @Test

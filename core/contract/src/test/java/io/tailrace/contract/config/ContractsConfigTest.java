@@ -89,11 +89,10 @@ class ContractsConfigTest {
                 completed,
                 config.of(config.source()),
                 config.with(config.router()),
-                Settings.fitted(config, config, "a test", Map.of()))) {
-            assertThat(ContractsConfig.of(copy).contracts()).isSameAs(LOADED);
+                Settings.fitted(config, "a test", Map.of()))) {
+            assertThat(copy.contracts().contracts()).isSameAs(LOADED);
             assertThat(copy.redact().events())
                     .isEqualTo(Map.of("sales.paid", List.of("pin", "$.\"card\"", "$.\"iban\"")));
-            assertThat(Settings.changedInCode(copy)).isEmpty();
         }
         assertThat(config.with(RedactConfig.NONE).redact().events())
                 .isEqualTo(Map.of("sales.paid", List.of("$.\"card\"", "$.\"iban\"")));
@@ -102,13 +101,14 @@ class ContractsConfigTest {
     @ParameterizedTest
     @CsvSource({"topic-record, sales-shop.Paid", "topic, sales-value", "record, shop.Paid"})
     void selectsTopicsAndNamesSubjects(String subjects, String subject) {
-        ContractsConfig config = ContractsConfig.of(read(
-                minimalWith(
-                        "contracts.directory",
-                        "any",
-                        "contracts.registry",
-                        Map.of("url", URL, "topics", List.of("sales", "*.avro"), "subjects", subjects)),
-                WITH_CONTRACTS));
+        ContractsConfig config = read(
+                        minimalWith(
+                                "contracts.directory",
+                                "any",
+                                "contracts.registry",
+                                Map.of("url", URL, "topics", List.of("sales", "*.avro"), "subjects", subjects)),
+                        WITH_CONTRACTS)
+                .contracts();
 
         assertThat(List.of("sales", "sales-old", "stock.avro", "stock.avro.old"))
                 .filteredOn(config::encodes)
@@ -143,13 +143,13 @@ class ContractsConfigTest {
                         "contracts.registry.authorization", "Bearer ${file:/token}",
                         "contracts.registry.ssl.keystore.password", "hidden"),
                 ConfigFixture.environment(Map.of(), files));
-        RegistrySettings registry = ContractsConfig.of(config).registry().orElseThrow();
+        RegistrySettings registry = config.contracts().registry().orElseThrow();
         files.put("/token", "second");
 
         assertThat(registry.url()).hasToString(URL);
         assertThat(registry.authorization().orElseThrow().current()).isEqualTo("Bearer second");
         assertThat(registry.ssl()).containsOnlyKeys("keystore.password");
-        assertThat(ContractsConfig.of(config).contracts().all()).isEmpty();
+        assertThat(config.contracts().contracts().all()).isEmpty();
         assertThat(Settings.list(config) + " " + registry).doesNotContain("first", "second", "hidden");
     }
 
@@ -186,7 +186,7 @@ class ContractsConfigTest {
                                     "headers",
                                     Map.of("target-sr-cluster", "hidden"))),
                     WITH_CONTRACTS);
-            RegistrySettings registry = ContractsConfig.of(config).registry().orElseThrow();
+            RegistrySettings registry = config.contracts().registry().orElseThrow();
 
             assertThat(registry.urls()).map(Object::toString).containsExactly(URL, "https://b.invalid");
             assertThat(registry.headers()).containsOnlyKeys("target-sr-cluster");

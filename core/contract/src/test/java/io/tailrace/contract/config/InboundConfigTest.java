@@ -11,6 +11,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.tailrace.contract.config.InboundConfig.Encoding;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -35,8 +36,19 @@ class InboundConfigTest {
                                 List.of("crm.events.lead", "crm.events.deal"),
                                 "{ce_type}",
                                 false,
-                                Encoding.PLAIN),
-                        new InboundConfig("erp", List.of("a", "b"), "erp.{eventType}", true, Encoding.PLAIN));
+                                Encoding.PLAIN,
+                                Optional.empty(),
+                                Optional.empty(),
+                                Optional.empty()),
+                        new InboundConfig(
+                                "erp",
+                                List.of("a", "b"),
+                                "erp.{eventType}",
+                                true,
+                                Encoding.PLAIN,
+                                Optional.empty(),
+                                Optional.empty(),
+                                Optional.empty()));
         assertThat(InboundConfig.of(read(minimal()))).isEmpty();
     }
 

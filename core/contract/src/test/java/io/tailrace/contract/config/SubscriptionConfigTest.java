@@ -13,6 +13,7 @@ import io.tailrace.contract.route.OnDeadLetter;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 class SubscriptionConfigTest {
@@ -65,7 +66,8 @@ class SubscriptionConfigTest {
                                 new RetryPolicy(Duration.ofSeconds(1), Duration.ofSeconds(2), 7),
                                 OnDeadLetter.HALT_KEY,
                                 new MissingConfig(
-                                        MissingHandler.WAIT, Map.of("sales.refund", "the bank moves"), Duration.ZERO)));
+                                        MissingHandler.WAIT, Map.of("sales.refund", "the bank moves"), Duration.ZERO),
+                                Optional.empty()));
         assertThat(config.subscriptionNames()).containsExactly("billing", "shipping");
     }
 

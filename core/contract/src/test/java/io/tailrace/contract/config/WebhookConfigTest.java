@@ -5,7 +5,7 @@ import static io.tailrace.contract.config.ConfigFixture.problems;
 import static io.tailrace.contract.config.ConfigFixture.read;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.contract.config.WebhookSettings.ServerErrors;
+import io.tailrace.contract.config.WebhookConfig.ServerErrors;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -17,6 +17,17 @@ import org.junit.jupiter.api.Test;
 class WebhookConfigTest {
 
     private static final String SECRET = "whsec_" + "t0ps3cre".repeat(4);
+    private static final WebhookConfig DEFAULTS = new WebhookConfig(
+            "executor.webhooks.billing.notify",
+            Secret.of("https://hooks.example"),
+            Duration.ofSeconds(10),
+            Duration.ofSeconds(5),
+            Duration.ofSeconds(10),
+            false,
+            Map.of(),
+            Optional.empty(),
+            false,
+            ServerErrors.FAIL);
 
     @Test
     void readsDefaults() {
@@ -27,7 +38,7 @@ class WebhookConfigTest {
                                 "executor.webhooks", Map.of("billing.notify", Map.of("url", "https://hooks.example"))))
                         .executor()
                         .webhooks())
-                .containsOnly(Map.entry("billing.notify", new WebhookConfig("https://hooks.example")));
+                .containsOnly(Map.entry("billing.notify", DEFAULTS));
     }
 
     @Test
@@ -51,23 +62,21 @@ class WebhookConfigTest {
                 .containsOnly(Map.entry(
                         "billing.notify",
                         new WebhookConfig(
+                                "executor.webhooks.billing.notify",
                                 Secret.of("http://hooks.example:8080/in?x=1"),
                                 Duration.ofSeconds(20),
                                 Duration.ofSeconds(1),
                                 Duration.ofMinutes(1),
                                 true,
-                                Map.of("Authorization", Secret.of("Bearer x")))));
+                                Map.of("Authorization", Secret.of("Bearer x")),
+                                Optional.empty(),
+                                true,
+                                ServerErrors.FAIL)));
     }
 
     @Test
     void theOriginFollowsAllowPrivateUnlessItIsStated() {
-        assertThat(command(Map.of()))
-                .isEqualTo(new WebhookSettings(
-                        "executor.webhooks.billing.notify",
-                        new WebhookConfig("https://hooks.example"),
-                        Optional.empty(),
-                        false,
-                        ServerErrors.FAIL));
+        assertThat(command(Map.of())).isEqualTo(DEFAULTS);
         assertThat(command(Map.of("allow-private", true)).sendOrigin()).isTrue();
         assertThat(command(Map.of("allow-private", true, "send-origin", "auto")).sendOrigin())
                 .isTrue();
@@ -95,20 +104,24 @@ class WebhookConfigTest {
         TailraceConfig config = RecordedSettingsTest.valid(
                 ConfigReader.complete(read, Map.of(List.of("subscriptions", "java", "workers"), "2")));
 
-        assertThat(WebhookSettings.ofSubscriptions(config))
+        assertThat(config.subscriptionWebhooks())
                 .containsOnly(Map.entry(
                         "crm",
-                        new WebhookSettings(
+                        new WebhookConfig(
                                 "subscriptions.crm.webhook",
-                                command(keys).http(),
+                                Secret.of("https://hooks.example"),
+                                Duration.ofSeconds(20),
+                                Duration.ofSeconds(5),
+                                Duration.ofSeconds(10),
+                                true,
+                                Map.of("Authorization", Secret.of("Bearer t0ps3cret")),
                                 Optional.of(Secret.of(SECRET)),
                                 true,
                                 ServerErrors.WAIT)));
-        assertThat(Settings.list(config) + " " + WebhookSettings.ofSubscriptions(config))
+        assertThat(Settings.list(config) + " " + config)
                 .contains("subscriptions.crm.webhook.secret=***")
                 .doesNotContain("t0ps3cre", "hooks.example");
-        assertThat(WebhookSettings.ofSubscriptions(config.subscribing(List.of())))
-                .isEmpty();
+        assertThat(config.subscribing(List.of()).subscriptionWebhooks()).isEmpty();
     }
 
     @Test
@@ -117,7 +130,7 @@ class WebhookConfigTest {
                 "executor.webhooks",
                 Map.of("shop.*", hook(Map.of("secret", SECRET, "server-errors", "wait")), "*", hook(Map.of()))));
 
-        Map<String, WebhookSettings> webhooks = WebhookSettings.ofCommands(config);
+        Map<String, WebhookConfig> webhooks = config.executor().webhooks();
         assertThat(webhooks).containsOnlyKeys("*", "shop.*");
         assertThat(webhooks).extractingByKey("shop.*").satisfies(shop -> {
             assertThat(shop.secret()).contains(Secret.of(SECRET));
@@ -195,15 +208,17 @@ class WebhookConfigTest {
     @Test
     void aHeaderCannotReplaceTheSignature() {
         Map<String, String> headers = Map.of("Webhook-Id", "1");
-        assertThat(command(Map.of("headers", headers)).http().headers()).hasSize(1);
+        assertThat(command(Map.of("headers", headers)).headers()).hasSize(1);
         assertThat(problems(minimalWith("executor.webhooks.a", hook(Map.of("secret", SECRET, "headers", headers)))))
                 .singleElement()
                 .asString()
                 .contains("executor.webhooks.a.headers.Webhook-Id");
     }
 
-    private static WebhookSettings command(Map<String, Object> keys) {
-        return WebhookSettings.ofCommands(read(minimalWith("executor.webhooks", Map.of("billing.notify", hook(keys)))))
+    private static WebhookConfig command(Map<String, Object> keys) {
+        return read(minimalWith("executor.webhooks", Map.of("billing.notify", hook(keys))))
+                .executor()
+                .webhooks()
                 .values()
                 .iterator()
                 .next();

@@ -135,7 +135,7 @@ public final class FittedPart implements Part {
         }
         Map<String, Integer> changes = new HashMap<>(numbersOf(topics));
         numbersOf(config.topics()).forEach(changes::remove);
-        TailraceConfig fitted = Settings.fitted(config, config.with(topics), "the Kafka cluster", changes);
+        TailraceConfig fitted = Settings.fitted(config.with(topics), "the Kafka cluster", changes);
         LOG.info(
                 "The {} uses further settings: {}",
                 name(),

@@ -2,12 +2,10 @@ package io.tailrace.kafka.topic;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.tailrace.contract.config.ConfigKeys;
 import io.tailrace.contract.config.ContractsConfig;
 import io.tailrace.contract.config.RouterConfig;
 import io.tailrace.contract.config.RoutesConfig;
 import io.tailrace.contract.config.RoutesConfig.Rule;
-import io.tailrace.contract.config.Settings;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.record.Sha256;
@@ -146,14 +144,14 @@ public record RouterRules(RoutesConfig routes, RetryPolicy retry, String contrac
     }
 
     private static String contractsDigest(TailraceConfig config) {
-        ContractsConfig section = ContractsConfig.of(config);
+        ContractsConfig section = config.contracts();
         return hash(Stream.concat(
                         section.contracts().all().stream()
                                 .map(contract -> line(
                                         contract.name(),
                                         contract.version(),
                                         contract.fingerprint(),
-                                        Settings.of(config).get(ConfigKeys.CONTRACTS_ROUNDING))),
+                                        section.rounding())),
                         section.encodedTopics().stream().map(topic -> line(topic, section.subjects())))
                 .distinct()
                 .sorted());

@@ -26,10 +26,6 @@ public final class SettingsLog {
                 .collect(Collectors.partitioningBy(setting -> setting.origin().kind() == Origin.Kind.DEFAULT));
         LOG.info("Settings: {}", SafeText.singleLine(String.valueOf(byDefault.get(false))));
         LOG.debug("Settings left to their defaults: {}", SafeText.singleLine(String.valueOf(byDefault.get(true))));
-        Set<String> changed = Settings.changedInCode(config);
-        if (!changed.isEmpty()) {
-            LOG.info("Code has built or changed some settings, whose values are not logged: sections={}", changed);
-        }
     }
 
     /** @param handled the command names that have a handler in this process */

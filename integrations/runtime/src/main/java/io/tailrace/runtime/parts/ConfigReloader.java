@@ -9,10 +9,14 @@ import io.tailrace.contract.config.RouterConfig;
 import io.tailrace.contract.config.Settings;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.config.WebhookConfig;
 import io.tailrace.contract.format.RegistrySettings;
 import io.tailrace.runtime.config.SettingsLog;
 import java.io.IOException;
+import java.lang.reflect.RecordComponent;
 import java.time.Duration;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -188,7 +192,7 @@ public final class ConfigReloader implements AutoCloseable {
                 .filter(section -> !section.getValue().equals(old.get(section.getKey())))
                 .map(Map.Entry::getKey)
                 .toList();
-        // A key that no record holds changes no section.
+        // These are the keys of contracts, and of entries that have no record until handlers complete them.
         List<String> restartKeys = Settings.changedKeys(running, next).stream()
                 .filter(key -> !key.startsWith("router.routes.") && !key.startsWith("router.retry."))
                 .toList();
@@ -213,25 +217,42 @@ public final class ConfigReloader implements AutoCloseable {
     }
 
     private static List<String> fingerprintsOf(TailraceConfig config) {
-        return ContractsConfig.of(config).contracts().all().stream()
+        return config.contracts().contracts().all().stream()
                 .map(contract -> contract.file() + " " + contract.recordName() + " " + contract.fingerprint())
                 .toList();
     }
 
     /** Leaves out the registry's credentials, which may rotate. */
     private static List<Object> encodingOf(TailraceConfig config) {
-        ContractsConfig contracts = ContractsConfig.of(config);
+        ContractsConfig contracts = config.contracts();
         return List.of(
                 contracts.encodedTopics(),
                 contracts.subjects(),
                 contracts.registry().map(RegistrySettings::url));
     }
 
+    /** Returns the sections by name, with rotated secret files reread, because those need no restart. */
     private static Map<String, Object> sectionsOf(TailraceConfig config) {
-        Map<String, Object> sections = Settings.sectionsOf(config);
-        // A rotated secret file needs no restart.
-        sections.put(
-                "sources", config.sources().stream().map(SourceConfig::current).toList());
+        Map<String, WebhookConfig> webhooks = new HashMap<>(config.executor().webhooks());
+        webhooks.replaceAll((_, webhook) -> webhook.current());
+        TailraceConfig current = config.of(
+                        config.sources().stream().map(SourceConfig::current).toList())
+                .with(config.executor().with(config.executor().externalLease(), webhooks))
+                .subscribing(config.subscriptions().stream()
+                        .map(each -> each.webhook()
+                                .map(webhook -> each.with(webhook.current()))
+                                .orElse(each))
+                        .toList());
+        Map<String, Object> sections = new LinkedHashMap<>();
+        for (RecordComponent section : TailraceConfig.class.getRecordComponents()) {
+            try {
+                sections.put(section.getName(), section.getAccessor().invoke(current));
+            } catch (ReflectiveOperationException e) {
+                throw new IllegalStateException(section + " cannot be read", e);
+            }
+        }
+        // Contracts are compared by their fingerprints, because each read loads them anew.
+        sections.remove("contracts");
         return sections;
     }
 }

@@ -78,19 +78,11 @@ record PoolShare(Map<String, Integer> workers, int connections) {
                 byKey.put(String.join(".", keyOf(given.name())), count);
             }
         }
-        return Settings.fitted(config, resized, "the DataSource's pool", byKey);
+        return Settings.fitted(resized, "the DataSource's pool", byKey);
     }
 
     private SubscriptionConfig resize(SubscriptionConfig given) {
-        int count = workers.getOrDefault(given.name(), given.workers());
-        return new SubscriptionConfig(
-                given.name(),
-                given.events(),
-                given.from(),
-                count,
-                given.retry(),
-                given.onDeadLetter(),
-                given.missing());
+        return given.withWorkers(workers.getOrDefault(given.name(), given.workers()));
     }
 
     private static List<String> keyOf(String channel) {

@@ -88,7 +88,7 @@ class LifecycleTest {
                         "executor.workers=4 (fitted: the DataSource's pool)",
                         "retention.done=2 weeks (spring: test)",
                         "source.password=*** (spring: the DataSource)")
-                .doesNotContain(stack.postgres().password(), "Code has built");
+                .doesNotContain(stack.postgres().password());
     }
 
     @Test

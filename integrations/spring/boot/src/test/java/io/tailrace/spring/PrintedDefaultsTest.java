@@ -5,12 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.contract.config.ConfigKeys;
 import io.tailrace.contract.config.ConfigReference;
-import io.tailrace.contract.config.InboundConfig;
 import io.tailrace.contract.config.Origin;
 import io.tailrace.contract.config.Setting;
 import io.tailrace.contract.config.Settings;
 import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.contract.config.WebhookSettings;
 import io.tailrace.executor.DeclaredSettings;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.method.OnCommand;
@@ -192,7 +190,6 @@ class PrintedDefaultsTest {
             TailraceConfig config = DeclaredSettings.apply(context.getBean(TailraceConfig.class), handlers);
             TailraceConfig fitted = PoolShare.of(5, config, handlers, context.getBean(ConfigLoader.class)::isSet)
                     .applyTo(config);
-            assertThat(Settings.changedInCode(fitted)).isEmpty();
             result.addAll(behaviour(fitted));
             result.add(fitted.source().jdbcUrl());
             Settings.list(fitted).stream()
@@ -206,9 +203,6 @@ class PrintedDefaultsTest {
         return List.of(
                 config,
                 config.incomplete(),
-                InboundConfig.of(config),
-                WebhookSettings.ofCommands(config),
-                WebhookSettings.ofSubscriptions(config),
                 Stream.of("partitions", "replication", "min-insync-replicas")
                         .map(config.stated()::omitsTopics)
                         .toList());

@@ -4,7 +4,6 @@ import static io.tailrace.spring.AutoConfigurationTest.OFFLINE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.zaxxer.hikari.HikariDataSource;
-import io.tailrace.contract.config.ContractsConfig;
 import io.tailrace.contract.config.InboundConfig;
 import io.tailrace.contract.config.RoutesConfig;
 import io.tailrace.contract.config.TailraceConfig;
@@ -94,14 +93,13 @@ class SettingsTest {
                     ssl.truststore.location: /etc/registry.p12
                 """.formatted(directory)).withPropertyValues(REQUIRED).run(context -> {
             var config = context.getBean(TailraceConfig.class);
-            var contracts = ContractsConfig.of(config);
+            var contracts = config.contracts();
             assertThat(config.redact().events()).containsOnlyKeys("sales.paid");
             assertThat(contracts.encodedTopics()).containsExactly("sales", "*.avro");
             assertThat(contracts.registry().orElseThrow().ssl()).containsOnlyKeys("truststore.location");
             var settings = new SpringSettings(context.getEnvironment());
-            assertThat(ContractsConfig.of(settings.forTest()).contracts().all()).hasSize(1);
-            assertThat(ContractsConfig.of(settings.forClient()).contracts().all())
-                    .isEmpty();
+            assertThat(settings.forTest().contracts().contracts().all()).hasSize(1);
+            assertThat(settings.forClient().contracts().contracts().all()).isEmpty();
         });
     }
 

@@ -24,7 +24,7 @@ final class BenchmarkContracts {
 
     /** Registers the encoded event's schema, as {@code tailrace contracts publish} does. */
     static void publish(TailraceConfig config) {
-        ContractsConfig contracts = ContractsConfig.of(config);
+        ContractsConfig contracts = config.contracts();
         // A name without a contract would pass unchecked, and look fast.
         var _ = contractOf(contracts, EventKind.CHECKED);
         Contract contract = contractOf(contracts, EventKind.ENCODED);

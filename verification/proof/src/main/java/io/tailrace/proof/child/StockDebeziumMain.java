@@ -20,6 +20,7 @@ import io.tailrace.engine.publish.CaptureSettingsFactory;
 import io.tailrace.kafka.client.ClientSettings;
 import io.tailrace.kafka.client.KafkaHeaders;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -176,7 +177,9 @@ public final class StockDebeziumMain implements ChangeConsumer<RecordChangeEvent
         settings.setProperty("offset.flush.interval.ms", "0");
         // Without the engine's wait on the socket, its interval would be a busy loop.
         settings.setProperty(
-                "poll.interval.ms", Long.toString(config.engine().pollInterval().toMillis()));
+                "poll.interval.ms",
+                Long.toString(
+                        config.engine().pollInterval().map(Duration::toMillis).orElse(5L)));
         // Debezium's search connects twice, and the server may take a moment to release the slot.
         settings.setProperty("slot.max.retries", "25");
         settings.setProperty("slot.retry.delay.ms", "200");

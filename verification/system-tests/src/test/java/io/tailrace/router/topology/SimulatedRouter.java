@@ -1,22 +1,15 @@
 package io.tailrace.router.topology;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import io.tailrace.contract.config.DeadLetterPolicy;
-import io.tailrace.contract.config.EngineConfig;
-import io.tailrace.contract.config.ExecutorConfig;
-import io.tailrace.contract.config.HttpConfig;
-import io.tailrace.contract.config.KafkaConfig;
+import io.tailrace.contract.config.ConfigReader;
 import io.tailrace.contract.config.RedactConfig;
 import io.tailrace.contract.config.RouterConfig;
 import io.tailrace.contract.config.RoutesConfig;
-import io.tailrace.contract.config.Secret;
-import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.config.TopicsConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.name.Namespace;
-import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.ControlAction;
@@ -436,40 +429,32 @@ public final class SimulatedRouter implements AutoCloseable {
     }
 
     private TailraceConfig config() {
-        return new TailraceConfig(
-                new Namespace("shop"),
-                new SourceConfig("localhost", 5432, "shop", "tailrace", Secret.of(""), "disable", TableNames.DEFAULT),
-                new KafkaConfig("nowhere:9092", Map.of()),
-                new TopicsConfig(1, 1, 1, true, options.maxMessageBytes(), Duration.ofDays(14), true),
-                new EngineConfig(
-                        Duration.ofMillis(10),
-                        4096,
-                        32768,
-                        64 << 20,
-                        Duration.ofSeconds(5),
-                        Duration.ofSeconds(5),
-                        false),
-                new RouterConfig(
+        return ConfigReader.readOrThrow(Map.of(
+                        "namespace", "shop",
+                        "source", Map.of("database", "shop", "user", "tailrace", "sslmode", "disable"),
+                        "kafka", Map.of("bootstrap-servers", "nowhere:9092"),
+                        "topics",
+                                Map.of(
+                                        "partitions",
+                                        1,
+                                        "replication",
+                                        1,
+                                        "min-insync-replicas",
+                                        1,
+                                        "raw-retention",
+                                        "14d",
+                                        "max-message-bytes",
+                                        options.maxMessageBytes()),
+                        "engine", Map.of("poll-interval", "10ms", "max-batch-size", 4096, "max-queue-size", 32768),
+                        "executor", Map.of("workers", 4, "stop-timeout", "10s", "on-missing-handler", "dead"),
+                        "http", Map.of("enabled", false, "port", 0)))
+                .with(new RouterConfig(
                         new RoutesConfig(RoutesConfig.Default.CONTEXT, List.of()),
                         RETRY,
-                        Duration.ofMillis(20),
+                        Optional.of(Duration.ofMillis(20)),
                         1,
                         directory,
                         "router-1",
-                        false,
-                        false),
-                new ExecutorConfig(
-                        4,
-                        RetryPolicy.COMMANDS,
-                        Map.of(),
-                        Duration.ofSeconds(60),
-                        ExecutorConfig.MissingHandler.DEAD,
-                        Duration.ofSeconds(10),
-                        Map.of(),
-                        ExecutorConfig.EXTERNAL_LEASE,
-                        Map.of(),
-                        DeadLetterPolicy.of(OnDeadLetter.AUTO),
-                        Duration.ZERO),
-                new HttpConfig(false, "127.0.0.1", 0));
+                        false));
     }
 }

@@ -18,6 +18,7 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -35,7 +36,15 @@ class ReceivedDebeziumRecordsTest {
     private static final List<Map<String, String>> CONVERTERS = List.of(STRING, WITH_SCHEMA, WITHOUT_SCHEMA);
 
     private final InboundDecoder decoder = new InboundDecoder(
-            new InboundConfig("shop", List.of("orders"), "sales.{eventType}", false, InboundConfig.Encoding.PLAIN),
+            new InboundConfig(
+                    "shop",
+                    List.of("orders"),
+                    "sales.{eventType}",
+                    false,
+                    InboundConfig.Encoding.PLAIN,
+                    Optional.empty(),
+                    Optional.empty(),
+                    Optional.empty()),
             ConfigReader.readOrThrow(Map.of(
                     "namespace",
                     "billing",

@@ -233,7 +233,7 @@ class ContractPipelineTest {
             shop.parts.start(PipelineStage.ROUTER);
             shop.parts.run("dlq replay --channel events --reason contract-violated");
 
-            Registry client = client(ContractsConfig.of(shop.parts.config()));
+            Registry client = client(shop.parts.config().contracts());
             for (var record : shop.awaitRecords(shop.sales, 4)) {
                 assertThat(client.decode(Bytes.of(record.value()), "").json())
                         .isEqualTo(Bytes.utf8("{\"at\":\"2026-01-31T12:00:00.123Z\",\"cardNumber\":\"\"}"));
@@ -331,7 +331,7 @@ class ContractPipelineTest {
     }
 
     private static int publish(VerifiedPipeline shop) throws Exception {
-        ContractsConfig config = ContractsConfig.of(shop.parts.config());
+        ContractsConfig config = shop.parts.config().contracts();
         Registry client = client(config);
         Contract contract = config.contracts().all().get(0);
         return await().atMost(TIMEOUT)

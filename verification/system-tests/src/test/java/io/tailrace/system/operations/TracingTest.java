@@ -20,7 +20,6 @@ import io.tailrace.client.Command;
 import io.tailrace.client.Event;
 import io.tailrace.client.TailraceClient;
 import io.tailrace.client.trace.Tracing;
-import io.tailrace.contract.config.WebhookSettings;
 import io.tailrace.contract.record.Origin;
 import io.tailrace.contract.record.OutboxMode;
 import io.tailrace.executor.endpoint.Endpoints;
@@ -131,10 +130,7 @@ class TracingTest {
                     .build();
             TailraceTesting testing = TailraceTesting.builder(connection)
                     .handlers(WebhookHandler.addTo(
-                            handlers,
-                            WebhookSettings.ofCommands(pipeline.config()),
-                            new Endpoints(),
-                            Clock.systemUTC()))
+                            handlers, pipeline.config().executor().webhooks(), new Endpoints(), Clock.systemUTC()))
                     .origin(() -> new Origin(null, null, null, null, null, traceparent(PARENT)))
                     .build();
             testing.run(Command.of("ship").json("1").header("tracestate", "vendor=1"));

@@ -2,7 +2,6 @@ package io.tailrace.spring.dev;
 
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.ConfigReader;
-import io.tailrace.contract.config.ContractsConfig;
 import io.tailrace.contract.config.Surroundings;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.format.ContractFiles;
@@ -76,7 +75,7 @@ final class LocalSettings {
      */
     String forChild() {
         Map<String, Object> root = childTree();
-        String contracts = ContractsConfig.of(validate(root)).directory();
+        String contracts = validate(root).contracts().directory();
         if (!contracts.isEmpty()) {
             // The child has another class path. It must also be replaced when a file has changed.
             root.put("x-contract-files", readContracts(contracts));
