@@ -38,8 +38,9 @@ install_packages() {
         "${apt_get[@]}" install -y --no-install-recommends "${missing[@]}"
     fi
     if needs_prometheus; then
-        # Unpacking it starts no service.
-        (cd "$work" && apt-get download -q prometheus && dpkg-deb -x prometheus_*.deb prometheus)
+        # Unpacking starts no service. Since Debian 13, promtool is a package of its own.
+        (cd "$work" && apt-cache pkgnames prom | grep -xE 'prometheus|promtool' | xargs apt-get download -q &&
+            for deb in prom*.deb; do dpkg-deb -x "$deb" prometheus; done)
     fi
     if needs_nginx; then
         # The program is in one of these two packages, depending on the release.
