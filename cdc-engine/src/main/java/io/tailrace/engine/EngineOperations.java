@@ -1,5 +1,6 @@
 package io.tailrace.engine;
 
+import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.engine.position.WalPosition;
 import io.tailrace.engine.preflight.PreflightCheck;
@@ -87,7 +88,12 @@ public final class EngineOperations {
         }
         // The source is read twice, because a running engine advances position and slot meanwhile. On a healthy source,
         // a slot read before the position is never ahead of it, and a WAL end read after it is never behind it.
-        SourceState before = source.readState();
+        SourceState before;
+        try {
+            before = source.readState();
+        } catch (StartRefused notMigrated) {
+            return List.of(String.valueOf(notMigrated.getMessage()));
+        }
         EngineTopics topics = new EngineTopics(config);
         EngineTopics.TopicIds ids = topics.ids();
         Optional<WalPosition> last = topics.lastPosition(ids);
@@ -108,7 +114,7 @@ public final class EngineOperations {
         }
     }
 
-    /** Like {@link #refusals}, but checks only the database. */
+    /** Like {@link #refusals}, but checks only the database, which must have been migrated. */
     public List<String> refusalsWithoutPosition() throws SQLException {
         return messages(source.problems());
     }
@@ -120,6 +126,8 @@ public final class EngineOperations {
             // A copy lacks the slot. Its router must not join the original's group before its engine has refused.
             return (facts.slot().isEmpty() && !facts.inRecovery())
                     || preflight.problems(facts).stream().anyMatch(problem -> !problem.retriable());
+        } catch (StartRefused notMigrated) {
+            return true;
         } catch (SQLException e) {
             return FailureMessages.needsOperator(e);
         }

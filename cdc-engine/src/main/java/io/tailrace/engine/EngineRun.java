@@ -180,7 +180,7 @@ final class EngineRun {
         declaration = new SecretDeclaration(
                 config,
                 Sessions.of(config.source(), SessionPurpose.ENGINE).dataSource("SET synchronous_commit = local"));
-        declaration.startOrWait();
+        declaration.start();
         String heartbeatQuery = source.heartbeatQuery();
         startStream(rawProducer, from, maxRecordBytes, facts, heartbeatQuery);
         dueHeartbeats = new DueHeartbeats(source.scheduledCommands(heartbeatQuery), progress, config.slot()).start();

@@ -152,8 +152,12 @@ final class ChannelWorkers implements AutoCloseable {
         metrics.registerConsuming(this::isConsuming);
         metrics.registerStuckHandlers(watchdog::stuckCount);
         database.start();
-        limits.start();
-        pauses.start();
+        limits.requirePrivileges();
+        // Both write to the database, whose schema is unchecked if it is down now.
+        database.whenFirstReady(() -> {
+            limits.start();
+            pauses.start();
+        });
         RowWorker worker = new RowWorker(shared, watchdog, workers);
         queues.start(worker::run, worker::onDropped);
     }

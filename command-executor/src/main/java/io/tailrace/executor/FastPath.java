@@ -9,6 +9,7 @@ import io.tailrace.contract.config.WebhookSettings;
 import io.tailrace.contract.format.Contracts;
 import io.tailrace.contract.name.NamePattern;
 import io.tailrace.contract.name.RowName;
+import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.record.Place;
 import io.tailrace.executor.claim.ClaimRequest;
 import io.tailrace.executor.claim.EventContent;
@@ -26,6 +27,7 @@ import io.tailrace.executor.run.HandlerInvoker;
 import io.tailrace.executor.run.HandlerWatchdog;
 import io.tailrace.executor.run.KnownSecrets;
 import io.tailrace.executor.run.SingleRowRunner;
+import io.tailrace.postgres.SchemaCheck;
 import io.tailrace.postgres.outbox.OutboxReader;
 import io.tailrace.postgres.outbox.OutboxRow;
 import java.sql.Connection;
@@ -73,6 +75,9 @@ public final class FastPath implements AutoCloseable {
     private final SingleRowRunner runner;
     private final HandlerWatchdog watchdog = new HandlerWatchdog();
     private final HandlerMetrics metrics;
+    private final TableNames tables;
+
+    private volatile boolean isSchemaChecked;
 
     /** The outcome of dispatching one event. */
     public enum Outcome {
@@ -142,15 +147,16 @@ public final class FastPath implements AutoCloseable {
         requireOneTransaction(handlers);
 
         this.ceSource = config.ceSource();
+        this.tables = config.source().tables();
         this.metrics = new HandlerMetrics(registry, config.source().name(), subscription);
-        this.outbox = new OutboxReader(config.source().tables());
-        this.pauseTable = new PauseTable(config.source().tables(), subscription);
+        this.outbox = new OutboxReader(tables);
+        this.pauseTable = new PauseTable(tables, subscription);
         this.limits = new LimitRules(config.limits(), subscription);
         this.contracts = ContractsConfig.of(configured).contracts();
         Channel channel = Channel.of(
                 config,
                 new ChannelHandlers(subscription, handlers),
-                new KnownSecrets(config.redact(), config.source().tables()),
+                new KnownSecrets(config.redact(), tables),
                 clock,
                 () -> 0.5);
         HandlerInvoker invoker = new HandlerInvoker(channel, watchdog, metrics::recordDuration);
@@ -195,6 +201,10 @@ public final class FastPath implements AutoCloseable {
         Snapshot snapshot;
         try {
             snapshot = read(connections, connection -> {
+                if (!isSchemaChecked) {
+                    SchemaCheck.require(connection, tables);
+                    isSchemaChecked = true;
+                }
                 runner.channel().secrets().readIfOld(connection);
                 return new Snapshot(outbox.list(connection, ids), pauseTable.readAll(connection));
             });

@@ -36,14 +36,10 @@ class CancelledRunTest {
     void onlyASuccessOutlastsTheCancellation(Stack stack) throws Exception {
         try (ExecutorFixture shop = ExecutorFixture.open(stack)) {
             shop.executor(shop.config, new SimpleMeterRegistry(), handlers(shop).build());
-            // As on the schema of an earlier release.
-            stack.execute("ALTER FUNCTION tailrace.cancel_claimed RENAME TO absent");
-            UUID dead = shop.sendDue("rejects", "other");
-            shop.awaitStatus(dead, "DEAD");
-            stack.execute("ALTER FUNCTION tailrace.absent RENAME TO cancel_claimed");
+UUID dead = shop.sendDue("rejects", "other");
+shop.awaitStatus(dead, "DEAD");
 
-            for (String name : List.of("inside", "outside")) {
-                assertThat(run(shop, name, Result.success(), "COMPLETED")).containsEntry("attempts", "0");
+for (String name : List.of("inside", "outside")) { assertThat(run(shop, name, Result.success(), "COMPLETED")).containsEntry("attempts", "0");
                 assertThat(run(shop, name, Result.failure("full"), "CANCELLED"))
                         .containsEntry("attempts", "1")
                         .hasEntrySatisfying(

@@ -4,11 +4,9 @@ import static io.tailrace.executor.limit.TestLimits.perTenant;
 import static io.tailrace.executor.limit.TestLimits.rate;
 import static io.tailrace.executor.limit.TestLimits.running;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.executor.handler.CommandContext;
 import io.tailrace.executor.handler.CommandHandler;
@@ -150,18 +148,6 @@ class LimitedRunsTest {
             executor.close();
 
             shop.awaitCount("SELECT count(*) FROM tailrace.limit_share", 0);
-        }
-    }
-
-    @Test
-    void refusesToStartWithoutFunctions(Stack stack) throws Exception {
-        try (ExecutorFixture shop = ExecutorFixture.open(stack)) {
-            stack.execute("DROP FUNCTION tailrace.sync_permits(text, uuid, bigint, jsonb)");
-
-            assertThatThrownBy(() -> shop.executor(
-                            shop.config.limiting(List.of(running("one", 1, "*"))), new SimpleMeterRegistry()))
-                    .isInstanceOf(StartRefused.class)
-                    .hasMessageContainingAll("sync_permits", "tailrace db migrate");
         }
     }
 

@@ -73,13 +73,6 @@ class RecurringCommandTest {
                             shop.executor(shop.config.scheduling(List.of(TICK)), new SimpleMeterRegistry(), handlers))
                     .isInstanceOf(StartRefused.class)
                     .hasMessageContaining("declared twice");
-
-            stack.execute("DROP FUNCTION tailrace.measure_schedules");
-            assertThatThrownBy(() -> shop.executor(shop.config, new SimpleMeterRegistry(), handlers))
-                    .isInstanceOf(StartRefused.class)
-                    .hasMessageContaining("db migrate");
-            shop.executor(EffectHandlers.succeeding("ship"));
-            shop.awaitStatus(shop.sendDue("ship", null), "COMPLETED");
         }
     }
 }

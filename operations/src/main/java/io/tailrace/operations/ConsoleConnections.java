@@ -67,7 +67,7 @@ public final class ConsoleConnections implements AutoCloseable {
             return kept.get();
         }
         kept.ifPresent(Session::close);
-        Connection connection = Sessions.of(source, SessionPurpose.CONSOLE).open();
+        Connection connection = Sessions.of(source, SessionPurpose.CONSOLE).openMigrated();
         return new Session(connection, Deadline.after(LIFETIME));
     }
 

@@ -3,6 +3,8 @@ package io.tailrace.operations;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.kafka.read.NewestPosition;
 import io.tailrace.postgres.CopyCheck;
+import io.tailrace.postgres.SessionPurpose;
+import io.tailrace.postgres.Sessions;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Optional;
@@ -64,11 +66,11 @@ public final class CopyGuard {
 
     private static Optional<String> doubtOf(TailraceConfig source) {
         Optional<String> position = NewestPosition.jsonIfReadable(source);
-        try {
-            return new OperatorDatabase(source.source())
-                    .call("looking for the slot", connection -> CopyCheck.read(connection, source))
-                    .doubt(position);
-        } catch (OperationFailedException unreachable) {
+        // The comparison works on a schema of any version.
+        try (Connection connection =
+                Sessions.of(source.source(), SessionPurpose.OPERATOR).open()) {
+            return CopyCheck.read(connection, source).doubt(position);
+        } catch (SQLException unreachable) {
             // The operation reports this itself if it needs that database.
             return Optional.empty();
         }

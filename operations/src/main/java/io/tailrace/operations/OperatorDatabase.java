@@ -15,7 +15,8 @@ import java.util.UUID;
 
 /**
  * Runs an operator's SQL statements on a source database. Each call opens its own connection, with auto-commit and
- * timeouts, unless the instance is from {@link ConsoleConnections} or {@link #on}.
+ * timeouts, unless the instance is from {@link ConsoleConnections} or {@link #on}. A new connection fails if the
+ * schema has not been migrated.
  */
 public final class OperatorDatabase {
 
@@ -32,7 +33,7 @@ public final class OperatorDatabase {
     private record NewConnection(Sessions sessions) implements Connector {
         @Override
         public <T> T use(SqlCallback<T> work) throws SQLException {
-            try (Connection connection = sessions.open()) {
+            try (Connection connection = sessions.openMigrated()) {
                 return work.apply(connection);
             }
         }

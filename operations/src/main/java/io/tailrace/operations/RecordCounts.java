@@ -50,14 +50,10 @@ public record RecordCounts(Map<InboundOutcome, Long> byOutcome) {
         });
     }
 
-    /** Counts nothing on a schema that has not been migrated. */
     private static RecordCounts read(
             Connection connection, TableNames tables, String topic, long sinceMillis, long untilMillis)
             throws SQLException {
         String table = tables.qualified("inbound_record");
-        if (!Sql.isTrue(connection, "SELECT to_regclass(?) IS NOT NULL", table)) {
-            return NONE;
-        }
         Map<InboundOutcome, Long> counts = new EnumMap<>(InboundOutcome.class);
         Array outcomes = Sql.array(connection, "text", List.of(InboundOutcome.values()), InboundOutcome::text);
         Sql.map(

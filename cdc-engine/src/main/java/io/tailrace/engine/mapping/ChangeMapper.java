@@ -79,7 +79,7 @@ public final class ChangeMapper {
         this.warnings = new CaptureWarnings(settings.slot(), settings.mode());
         this.controlMapper = new ControlMapper(settings, warnings, signatures);
         this.messageMapper = new MessageMapper(settings, warnings, signatures);
-        // A heartbeat of release 0.1.0 has only the slot.
+        // The oldest heartbeats, which a slot may still hold, have only its name.
         this.heartbeat =
                 Pattern.compile("(" + Pattern.quote(settings.slot()) + "(?: ([0-9]{1,18}))?)(?: ([0-9a-f]{64}))?");
     }

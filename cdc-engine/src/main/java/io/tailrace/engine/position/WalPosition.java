@@ -49,7 +49,7 @@ public record WalPosition(
      *
      * @param publication a publication cannot decode WAL written before its creation
      * @param publicationVersion changes whenever the publication or its table list is altered
-     * @param refusal why the publication may have skipped rows. Only a recovery clears it; release 0.1.0 ignores it.
+     * @param refusal why the publication may have skipped rows. Only a recovery clears it.
      */
     public record ResourceIds(
             String publication, String rawEvents, String rawCommands, String publicationVersion, String refusal) {
@@ -227,7 +227,7 @@ public record WalPosition(
         return withHistory(history.withMarks(history.lastCommitMicros, history.serverStartMicros, rowLsn));
     }
 
-    /** Fills in unknown times. A first position and one of release 0.1.0 have none. */
+    /** Fills in unknown times. A first position has none, and a stored one may lack them. */
     public WalPosition withDefaultTimes(long writtenMs) {
         long read = history.readUpToMs == 0 ? writtenMs : history.readUpToMs;
         return withReadUpTo(read).withOpenSince(history.openSinceMs == 0 ? read : history.openSinceMs);

@@ -20,7 +20,7 @@ import java.util.stream.Stream;
  */
 final class ComparisonStart {
 
-    /** For gaps that were noticed late, and for positions of release 0.1.0, which do not record open transactions. */
+    /** For gaps that were noticed late, and for stored positions that do not record open transactions. */
     private static final Duration LOOKBACK_MARGIN = Duration.ofDays(1);
 
     /** A row's insert time may be taken from its id, and then lies up to a second before its insert. */

@@ -31,7 +31,7 @@ public interface MessageKeys {
     /** @throws IllegalStateException if the database cannot tell, which ends the engine's run */
     Policy read();
 
-    /** Connects only for a lookup. A schema without a key signs nothing, so all its messages are accepted. */
+    /** Connects only for a lookup. A schema that has lost its key signs nothing, so all its messages are accepted. */
     static MessageKeys in(SourceConnections connections, TableNames tables) {
         String view = tables.qualified("message_signing");
         // Keeps both infinities within a bigint.
@@ -44,10 +44,6 @@ public interface MessageKeys {
                         connection,
                         "SELECT (extract(epoch FROM clock_timestamp()) * 1000000)::bigint",
                         row -> row.getLong(1));
-                Policy open = new Policy(null, Long.MAX_VALUE, now);
-                if (!CapturedTableReader.exists(connection, tables, view)) {
-                    return open;
-                }
                 return Sql.first(connection, required, row -> {
                             byte[] key = row.getBytes(1);
                             if (key == null) {
@@ -56,7 +52,7 @@ public interface MessageKeys {
                             }
                             return new Policy(Bytes.of(key), row.getLong(2), now);
                         })
-                        .orElse(open);
+                        .orElse(new Policy(null, Long.MAX_VALUE, now));
             } catch (SQLException e) {
                 String fix = "42501".equals(e.getSQLState())
                         ? ". Fix: GRANT SELECT ON " + view + " TO the engine's role"

@@ -116,8 +116,7 @@ public record ScrubbedEvents(long count, long inDoubt, List<UUID> ids) {
         Connection connection = missing.connection();
         TableNames tables = missing.tables();
         Sql.run(connection, "CREATE TEMPORARY TABLE tailrace_withheld (candidate tid, id uuid, in_doubt boolean)");
-        String sql =
-                CANDIDATES.formatted(tables.qualified(tables.outbox()), ScrubMark.unmarkedUntil(connection, tables));
+        String sql = CANDIDATES.formatted(tables.qualified(tables.outbox()), ScrubMark.unmarkedUntil(tables));
         List<Candidate> found = new ArrayList<>();
         try (PreparedStatement statement = connection.prepareStatement(sql)) {
             statement.setString(1, insertedBefore);

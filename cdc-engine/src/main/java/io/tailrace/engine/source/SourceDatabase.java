@@ -11,6 +11,7 @@ import io.tailrace.engine.preflight.SourceState.Slot;
 import io.tailrace.engine.preflight.SourceState.TimelineSwitch;
 import io.tailrace.engine.preflight.SourceState.TransactionStatus;
 import io.tailrace.postgres.DataOrigin;
+import io.tailrace.postgres.SchemaCheck;
 import io.tailrace.postgres.Sql;
 import io.tailrace.postgres.format.Lsn;
 import io.tailrace.postgres.outbox.ScrubMark;
@@ -37,8 +38,6 @@ public final class SourceDatabase {
     private static final Logger LOG = LoggerFactory.getLogger(SourceDatabase.class);
 
     private static final String INSUFFICIENT_PRIVILEGE = "42501";
-
-    private static final String UNDEFINED_COLUMN = "42703";
 
     private static final String ID_IN_THE_FUTURE = "22023";
 
@@ -106,7 +105,11 @@ public final class SourceDatabase {
         }
     }
 
-    /** Reads the state that the preflight check needs. Takes no lock and needs no additional privileges. */
+    /**
+     * Reads the state that the preflight check needs. Takes no lock and needs no additional privileges.
+     *
+     * @throws StartRefused if the schema must be migrated first
+     */
     public SourceState readState() throws SQLException {
         return readState(Optional.empty());
     }
@@ -191,7 +194,7 @@ public final class SourceDatabase {
      * limit that {@code emit} may have applied, and {@link #storeRecordLimit} lowers it with that check.
      */
     public void markStarted() throws SQLException {
-        updateIfMigrated(RESTORE_HIGHEST_LIMIT, DEFAULT_EMIT_BYTES);
+        update(RESTORE_HIGHEST_LIMIT, DEFAULT_EMIT_BYTES);
         update("started_at = now() WHERE slot = ? AND started_at IS NULL", preflight.slotName());
     }
 
@@ -210,17 +213,14 @@ public final class SourceDatabase {
      */
     public void storeRecordLimit(int bytes) throws SQLException {
         String table = preflight.tables().qualified(TableNames.SOURCE);
-        // to_jsonb: the schema of release 0.1.0 lacks the column.
-        String isLowered =
-                "SELECT EXISTS (SELECT FROM %s s WHERE to_jsonb(s) -> 'max_record_bytes' IS NOT NULL".formatted(table)
-                        + " AND coalesce((to_jsonb(s) ->> 'max_record_bytes')::int, ?) > ?)";
+        String isLowered = "SELECT EXISTS (SELECT FROM %s WHERE coalesce(max_record_bytes, ?) > ?)".formatted(table);
         try (Connection connection = connections.openSql(applicationName)) {
             if (Sql.isTrue(connection, isLowered, DEFAULT_EMIT_BYTES, bytes)) {
                 lowerRecordLimit(connection, table, bytes);
                 return;
             }
         }
-        updateIfMigrated("max_record_bytes = ? WHERE max_record_bytes IS DISTINCT FROM ?", bytes, bytes);
+        update("max_record_bytes = ? WHERE max_record_bytes IS DISTINCT FROM ?", bytes, bytes);
     }
 
     /** {@code emit} reads the table for each large event, so the lock waits for such transactions and holds back new ones. */
@@ -247,12 +247,9 @@ public final class SourceDatabase {
         connection.commit();
     }
 
-    /**
-     * Stores a refusal in the database, so that it applies only to this copy. An earlier refusal is kept. Release 0.1.0
-     * ignores it.
-     */
+    /** Stores a refusal in the database, so that it applies only to this copy. An earlier refusal is kept. */
     public void storeRefusal(String reason) throws SQLException {
-        updateIfMigrated("refusal = ? WHERE slot = ? AND refusal IS NULL", reason, preflight.slotName());
+        update("refusal = ? WHERE slot = ? AND refusal IS NULL", reason, preflight.slotName());
     }
 
     /** Needs no replication connection, unlike {@link #readState}. */
@@ -264,22 +261,7 @@ public final class SourceDatabase {
 
     /** Clears the stored refusal. Call it after the new position is committed. */
     public void clearRefusal() throws SQLException {
-        updateIfMigrated("refusal = NULL WHERE refusal IS NOT NULL");
-    }
-
-    /** A restored backup may have the schema of release 0.1.0. */
-    private void updateIfMigrated(String assignment, Object... values) throws SQLException {
-        try {
-            update(assignment, values);
-        } catch (SQLException e) {
-            if (!UNDEFINED_COLUMN.equals(e.getSQLState())) {
-                throw e;
-            }
-            LOG.warn(
-                    "The schema is too old to store why the engine refused to start,"
-                            + " and Kafka's record size limit. Run tailrace db migrate: slot={}",
-                    preflight.slotName());
-        }
+        update("refusal = NULL WHERE refusal IS NOT NULL");
     }
 
     private void update(String assignment, Object... values) throws SQLException {
@@ -302,7 +284,7 @@ public final class SourceDatabase {
         }
     }
 
-    /** A schema without the view has no key, and its engine needs no signature. */
+    /** A role that may not read the key writes unsigned heartbeats. */
     private String heartbeatQuery(Connection connection) throws SQLException {
         String view = preflight.tables().qualified("message_signing");
         String signature = Sql.isTrue(connection, "SELECT has_table_privilege(to_regclass(?), 'SELECT')", view)
@@ -390,16 +372,23 @@ public final class SourceDatabase {
         }
     }
 
+    /**
+     * Empty if Tailrace's tables are missing, which the preflight check explains together with the server's other problems.
+     *
+     * @throws StartRefused if the tables exist, but fail the {@link SchemaCheck}
+     */
     private Optional<Owner> readOwner(Connection connection) throws SQLException {
         String table = preflight.tables().qualified(TableNames.SOURCE);
         if (!Sql.isTrue(connection, "SELECT to_regclass(?) IS NOT NULL", table)) {
             return Optional.empty();
         }
-        // to_jsonb: the schema of release 0.1.0 lacks the column.
+        SchemaCheck.problem(connection, preflight.tables()).ifPresent(problem -> {
+            throw new StartRefused(problem);
+        });
         String query = """
                 SELECT namespace, slot, publication, slot_created_lsn::text AS created, started_at IS NOT NULL AS started,
-                       coalesce(to_jsonb(s) ->> 'refusal', '') AS refusal
-                  FROM %s s
+                       coalesce(refusal, '') AS refusal
+                  FROM %s
                 """.formatted(table);
         return Sql.first(
                 connection,

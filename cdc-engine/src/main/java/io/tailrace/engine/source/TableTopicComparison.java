@@ -28,9 +28,6 @@ public final class TableTopicComparison implements AutoCloseable {
             CREATE TEMPORARY TABLE tailrace_record (
                 kind text, id uuid, xid bigint, time_ms bigint, not_before bigint, ord bigint GENERATED ALWAYS AS IDENTITY)""";
 
-    /** The schema of release 0.1.0 has no insert times, so its rows are dated by {@code occurred_at}. */
-    private static final String NO_INSERT_TIMES = "(SELECT NULL::uuid, now(), now() WHERE false)";
-
     /** Each event with its insert time. Rows with the same id and occurred_at are paired with their times, latest first. */
     private static final String CREATE_EVENTS = """
             CREATE TEMPORARY TABLE tailrace_event AS
@@ -44,8 +41,8 @@ public final class TableTopicComparison implements AutoCloseable {
      * The events of one id form two groups: those in the compared period, and older ones, whose records may have
      * expired. A record is assigned to the group with its transaction id or, after a recovery, its time. Otherwise it
      * is assigned to the latest group inserted before its commit. A record that is a day older than the only group
-     * belongs to a deleted row, unless the group is dated in the future: such rows are from release 0.1.0, and their
-     * insert time is unknown. Within a group, records are matched to the earliest rows.
+     * belongs to a deleted row, unless the group is dated in the future: such rows were inserted before
+     * insert times were stored. Within a group, records are matched to the earliest rows.
      */
     private static final String CREATE_MISSING_EVENTS = """
             CREATE TEMPORARY TABLE tailrace_lacking_event AS
@@ -166,8 +163,7 @@ public final class TableTopicComparison implements AutoCloseable {
                     connection,
                     "SET TRANSACTION SNAPSHOT '" + slot.get().snapshot().replace("'", "''") + "'");
         }
-        String view = tables.qualified("event_insert_time");
-        String times = Sql.isTrue(connection, "SELECT to_regclass(?) IS NOT NULL", view) ? view : NO_INSERT_TIMES;
+        String times = tables.qualified("event_insert_time");
         String since = eventsSince.map(Instant::toString).orElse("-infinity");
         Sql.run(connection, CREATE_EVENTS.formatted(tables.qualified(tables.outbox()), times), since);
         Sql.run(connection, "ANALYZE tailrace_record, tailrace_event");

@@ -168,7 +168,7 @@ public final class ChangeOver {
         }
         String outbox = tables.qualified(tables.outbox());
         require(
-                "Tailrace's schema or slot is missing or outdated: upgrade all parts and run tailrace db migrate",
+                "Tailrace's slot is missing, or the outbox's trigger is disabled: run tailrace db migrate",
                 """
                 SELECT true FROM pg_trigger t JOIN pg_proc f ON f.oid = t.tgfoid, pg_replication_slots
                  WHERE tgrelid = to_regclass(?) AND tgenabled <> 'D' AND strpos(prosrc, ?) > 0 AND slot_name = ?""",
@@ -211,8 +211,7 @@ public final class ChangeOver {
                 && delivery.maxRecordBytes() > DeliveryOptions.DEFAULT_REQUEST_BYTES
                 && Sql.isTrue(
                         connection,
-                        "SELECT (to_jsonb(s) ->> 'max_record_bytes')::int < 0.99 * ? FROM %s s"
-                                .formatted(tables.qualified(TableNames.SOURCE)),
+                        "SELECT max_record_bytes < 0.99 * ? FROM %s".formatted(tables.qualified(TableNames.SOURCE)),
                         delivery.maxRecordBytes())) {
             problems.add(
                     "the connector delivers records of %d bytes, but the engine last started with a lower topics.max-message-bytes: restart engines and routers with the new value"

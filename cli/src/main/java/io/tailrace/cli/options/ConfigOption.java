@@ -149,7 +149,7 @@ public class ConfigOption {
         TailraceConfig config = read();
         List<String> problems = new ArrayList<>();
         for (ServerProbe server : servers) {
-            for (TailraceConfig singleSource : server == ServerProbe.POSTGRES ? config.eachSource() : List.of(config)) {
+            for (TailraceConfig singleSource : server == ServerProbe.KAFKA ? List.of(config) : config.eachSource()) {
                 probe(server, singleSource).ifPresent(problems::add);
             }
         }

@@ -36,7 +36,10 @@ import org.slf4j.LoggerFactory;
  * may just be slow gets more time.
  */
 public enum ServerProbe {
+    /** Also checks that the schema has been migrated. */
     POSTGRES,
+    /** For the verbs that install the schema, or report on it themselves. */
+    POSTGRES_LOGIN,
     KAFKA;
 
     private static final Logger LOG = LoggerFactory.getLogger(ServerProbe.class);
@@ -45,12 +48,12 @@ public enum ServerProbe {
 
     /** Returns why the server is unusable, as text to append to its address, or empty if it responds. */
     Optional<String> probe(TailraceConfig config) {
-        return this == POSTGRES ? probePostgres(config) : probeKafka(config);
+        return this == KAFKA ? probeKafka(config) : probePostgres(config);
     }
 
-    private static Optional<String> probePostgres(TailraceConfig config) {
-        try (Connection connection =
-                Sessions.of(config.source(), SessionPurpose.SCHEMA).open()) {
+    private Optional<String> probePostgres(TailraceConfig config) {
+        Sessions sessions = Sessions.of(config.source(), SessionPurpose.SCHEMA);
+        try (Connection connection = this == POSTGRES ? sessions.openMigrated() : sessions.open()) {
             return Optional.empty();
         } catch (SQLException e) {
             return Optional.of(

@@ -47,7 +47,7 @@ public final class CommandTable extends RowTable {
     private final String claimSql;
     private final String claimRejectedSql;
 
-    /** False until the schema is known to store cancellations, which that of an earlier release does not. */
+    /** False until the role is known to have the right to apply cancellations. */
     private volatile boolean hasCancelRequests;
 
     /** @param limit the server ends a claim's transaction after this time */

@@ -1,26 +1,26 @@
 package io.tailrace.executor.claim;
 
-import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.failure.FailureKind;
 import io.tailrace.contract.failure.SqlStates;
 import io.tailrace.contract.name.TableNames;
+import io.tailrace.postgres.SchemaCheck;
 import io.tailrace.postgres.Sql;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Checks that a database has the functions, privileges and settings that the executor requires. The server must also be
+ * Checks that a database has the schema, privileges and settings that the executor requires. The server must also be
  * writable and have free disk space and locks. Immutable.
  *
- * @param migrationHint appended to the message about a missing function
+ * @param functions those that the role must be allowed to call
  * @param hiddenRowsEffect the consequence of row-level security hiding rows
  */
-record DatabaseRequirements(
-        List<String> privileges, List<String> functions, String migrationHint, String hiddenRowsEffect) {
+record DatabaseRequirements(List<String> privileges, List<String> functions, String hiddenRowsEffect) {
 
     static final DatabaseRequirements COMMANDS = new DatabaseRequirements(
             List.of("SELECT", "UPDATE"),
@@ -28,7 +28,6 @@ record DatabaseRequirements(
                     "claim_command(uuid,text,text,bigint,integer,bigint,boolean,integer)",
                     "renew_external(uuid,integer,uuid,bigint)",
                     "wake_held(integer)"),
-            "",
             "commands would be treated as deleted");
 
     static final DatabaseRequirements INBOX = new DatabaseRequirements(
@@ -37,13 +36,18 @@ record DatabaseRequirements(
                     "claim_delivery(text,uuid,text,text,bigint,integer,boolean,boolean,bigint,integer)",
                     "stamp_delivery_held(text,uuid,integer,bigint,bigint,text,text)",
                     "wake_held_events(text,integer)"),
-            "; the inbox alone is not enough for a subscription",
             "events would be handled again");
 
     private static final List<String> INBOX_LEASE_FUNCTIONS = List.of(
             "begin_external_delivery(text,uuid,integer,bigint,text,text,text,integer,bigint,bigint,uuid,bigint)",
             "renew_external_delivery(text,uuid,integer,uuid,bigint)",
             "end_external_delivery(text,uuid,text,text,integer,uuid,integer)");
+
+    static final DatabaseRequirements INBOX_WITH_LEASES = new DatabaseRequirements(
+            INBOX.privileges,
+            Stream.concat(INBOX.functions.stream(), INBOX_LEASE_FUNCTIONS.stream())
+                    .toList(),
+            INBOX.hiddenRowsEffect);
 
     private static final List<String> PAUSE_FUNCTIONS = List.of(
             "held_names(text)",
@@ -59,7 +63,6 @@ record DatabaseRequirements(
      */
     private static final String REQUIREMENTS_QUERY = """
             SELECT coalesce((SELECT setting::bigint FROM pg_settings WHERE name = 'transaction_timeout'), 0),
-                (SELECT f FROM unnest(n.functions) WITH ORDINALITY AS u (f, i) WHERE to_regprocedure(f) IS NULL ORDER BY i LIMIT 1),
                 n.tab IS NOT NULL AND row_security_active(n.tab),
                 n.tab IS NOT NULL AND (SELECT bool_and(has_table_privilege(n.tab, r)) FROM unnest(n.rights) AS u (r))
                     AND (SELECT bool_and(has_function_privilege(to_regprocedure(f)::oid, 'EXECUTE')) FROM unnest(n.functions) AS u (f)),
@@ -82,21 +85,18 @@ record DatabaseRequirements(
                 (SELECT count(pg_try_advisory_xact_lock_shared(1952541036, n))
                     FROM generate_series(1, current_setting('max_locks_per_transaction')::integer) AS n)""";
 
-    static DatabaseRequirements inboxWithLeases(String subscription) {
-        return new DatabaseRequirements(
-                INBOX.privileges,
-                Stream.concat(INBOX.functions.stream(), INBOX_LEASE_FUNCTIONS.stream())
-                        .toList(),
-                "; subscriptions.%s.webhook needs it".formatted(subscription),
-                INBOX.hiddenRowsEffect);
-    }
-
     /**
      * The unmet requirements, each with its fix. Commits only after a repair; see {@link FilteredPublication}.
      *
      * @throws SQLException also when the server is read-only, or out of disk space or locks
      */
     List<String> findUnmet(Connection connection, RowTable rows) throws SQLException {
+        Optional<String> notMigrated = SchemaCheck.problem(connection, rows.names);
+        if (notMigrated.isPresent()) {
+            // A standby may have yet to replay the migration.
+            requireHealthyServer(connection);
+            return List.of(notMigrated.get());
+        }
         String schema = TableNames.quoted(rows.names.schema());
         List<String> all =
                 Stream.concat(functions.stream(), PAUSE_FUNCTIONS.stream()).toList();
@@ -130,21 +130,17 @@ record DatabaseRequirements(
 
     private List<String> describe(ResultSet row, String schema, String table, int limitMillis) throws SQLException {
         long transactionTimeout = row.getLong(1);
-        String missing = row.getString(2);
-        boolean hidden = row.getBoolean(3);
-        boolean hasPrivileges = row.getBoolean(4);
+        boolean hidden = row.getBoolean(2);
+        boolean hasPrivileges = row.getBoolean(3);
         List<String> problems = new ArrayList<>();
-        String role = TableNames.quoted(row.getString(5));
+        String role = TableNames.quoted(row.getString(4));
         if (transactionTimeout > 0 && transactionTimeout < limitMillis) {
             problems.add(
                     ("the server ends every transaction after %d ms (transaction_timeout), but a handler's transaction may "
                                     + "take %d ms: ALTER ROLE %s SET transaction_timeout = 0, or lower executor.handler-timeout")
                             .formatted(transactionTimeout, limitMillis, role));
         }
-        if (missing != null) {
-            problems.add(
-                    "the database has no function " + missing + ": " + StartRefused.MIGRATION_ADVICE + migrationHint);
-        } else if (!hasPrivileges) {
+        if (!hasPrivileges) {
             problems.add(
                     ("role %1$s lacks privileges on %2$s or on required functions: GRANT %4$s ON %2$s TO %1$s; GRANT EXECUTE "
                                     + "ON ALL FUNCTIONS IN SCHEMA %3$s TO %1$s")

@@ -47,29 +47,19 @@ public final class InboxTable extends RowTable {
     /** Tells {@code claim_delivery} to look for leases on the other rows of the key. */
     private static final String TAKES_LEASES = "SET LOCAL tailrace.takes_leases = on";
 
-    private static final String IS_UNMARKED = "(SELECT true FROM %s m WHERE m.id = e.id) IS NULL";
-
-    /** The claims that bypass {@code claim_delivery}. They leave an event that an erasure has marked to that function. */
-    private record PlainClaims(QuickClaim quick, SharedEvents shared) {}
-
     private final boolean takesLeases;
-    private final PlainClaims withMarks;
-
-    /** For a schema without the table of erased events. They take no event once a migration has added that table. */
-    private final PlainClaims withoutMarks;
-
-    private final String lacksMarks;
+    private final QuickClaim quick;
+    private final SharedEvents shared;
     private final Completion inPlainSql;
     private final Completion byFunction;
     private final String claimSql;
-    private volatile boolean hasMarks = true;
 
     /** @param limit the server ends a claim's transaction after this time */
     public InboxTable(String subscription, TableNames names, Duration limit) {
         this(subscription, names, limit, false);
     }
 
-    /** Returns a table that also requires the functions of {@link Leases}. Earlier schemas lack them, and their claim ignores a lease. */
+    /** Returns a table that also requires the right to call the functions of {@link Leases}. */
     public static InboxTable withLeases(String subscription, TableNames names, Duration limit) {
         return new InboxTable(subscription, names, limit, true);
     }
@@ -79,34 +69,15 @@ public final class InboxTable extends RowTable {
                 names,
                 subscription,
                 "delivery",
-                takesLeases ? DatabaseRequirements.inboxWithLeases(subscription) : DatabaseRequirements.INBOX,
+                takesLeases ? DatabaseRequirements.INBOX_WITH_LEASES : DatabaseRequirements.INBOX,
                 "t.subscription = q.subscription AND t.event_id = q.id",
                 limit);
         this.takesLeases = takesLeases;
-        String marks = names.qualified(TableNames.ERASED_EVENT);
-        this.lacksMarks = "pg_catalog.to_regclass(E'%s') IS NULL".formatted(escaped(marks));
-        this.withMarks = plainClaims(IS_UNMARKED.formatted(marks));
-        this.withoutMarks = plainClaims(lacksMarks);
+        this.quick = new QuickEventClaim(subscription, names, limitMillis);
+        this.shared = new SharedEvents(subscription, names, limitMillis);
         this.inPlainSql = Completion.of(COMPLETE.formatted(table), "EXISTS (SELECT FROM done)");
         this.byFunction = Completion.of("", names.qualified("complete_claimed_delivery") + "(?,?,?,?,?,?,?,?,?)");
-        this.claimSql = "SELECT c.*, %s AS lacks_marks FROM (%s) c".formatted(lacksMarks, select("claim_delivery", 10));
-    }
-
-    private PlainClaims plainClaims(String isUnmarked) {
-        return new PlainClaims(
-                new QuickEventClaim(channel, names, limitMillis, isUnmarked),
-                new SharedEvents(channel, names, limitMillis, isUnmarked));
-    }
-
-    private static String escaped(String text) {
-        return text.replace("\\", "\\\\").replace("'", "''");
-    }
-
-    /** Also chooses the claims that suit the schema's version. */
-    @Override
-    public List<String> checkRequirements(Connection connection) throws SQLException {
-        hasMarks = !Sql.isTrue(connection, "SELECT " + lacksMarks);
-        return super.checkRequirements(connection);
+        this.claimSql = select("claim_delivery", 10);
     }
 
     /** Each takes its own lock and that of its key. */
@@ -155,21 +126,18 @@ public final class InboxTable extends RowTable {
                         event.raw().committedMillis(),
                         limitMillis)
                 .add(SAVEPOINT)
-                .first(connection, row -> {
-                    hasMarks = !row.getBoolean("lacks_marks");
-                    return RowColumns.readClaim(row, request, null, content);
-                })
+                .first(connection, row -> RowColumns.readClaim(row, request, null, content))
                 .orElseThrow();
     }
 
     @Override
     QuickClaim quickClaim() {
-        return (hasMarks ? withMarks : withoutMarks).quick();
+        return quick;
     }
 
     @Override
     SharedClaim.Statements sharedStatements() {
-        return (hasMarks ? withMarks : withoutMarks).shared();
+        return shared;
     }
 
     @Override

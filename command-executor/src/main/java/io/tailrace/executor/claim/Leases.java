@@ -31,7 +31,7 @@ public record Leases(RowTable table) {
 
     private static final String RESERVE = """
             UPDATE %s t SET claimed_until = pg_catalog.clock_timestamp() + ?::bigint * interval '1 millisecond',
-                   claim_token = CASE WHEN ? AND pg_catalog.to_regproc(?) IS NOT NULL THEN q.id END
+                   claim_token = CASE WHEN ? THEN q.id END
               FROM (SELECT ?::text AS subscription, ?::uuid AS id) q WHERE %s""";
 
     /** The limits and the lock of {@code end_external}. Without a key, the key's lock is NULL. */
@@ -143,8 +143,7 @@ public record Leases(RowTable table) {
 
     /**
      * Makes a claimed row count as running for a while, and the end of that time uses no attempt. A command gets its id as a
-     * token, because the index of leased commands needs one. The claim of a schema that has not been migrated would count an
-     * attempt for that token, so it gets none there.
+     * token, because the index of leased commands needs one.
      */
     public void reserve(Connection connection, Claim claim, Duration time) throws SQLException {
         reserve(connection, claim, OptionalLong.of(time.toMillis()));
@@ -177,7 +176,6 @@ public record Leases(RowTable table) {
                 RESERVE.formatted(table.table, table.rowCondition),
                 millis,
                 table instanceof CommandTable,
-                table.names.qualified("begin_external_delivery"),
                 table.channel,
                 claim.id());
     }

@@ -18,6 +18,9 @@ final class QuickEventClaim implements QuickClaim {
     static final String HAS_NO_ROW =
             "(SELECT true FROM %1$s d WHERE d.subscription = e.subscription AND d.event_id = e.id) IS NULL";
 
+    /** An event that an erasure has marked is left to {@code claim_delivery}. */
+    static final String IS_UNMARKED = "(SELECT true FROM %s m WHERE m.id = e.id) IS NULL";
+
     /** Index: (subscription, source, ordering_key, place), in which a row that never waited has no entry. */
     static final String KEY_IS_FREE = """
             (SELECT w.place FROM %1$s w
@@ -40,8 +43,7 @@ final class QuickEventClaim implements QuickClaim {
     private final String subscription;
     private final String sql;
 
-    /** @param isUnmarked the condition that no erasure has marked the event {@code e} */
-    QuickEventClaim(String subscription, TableNames names, int limitMillis, String isUnmarked) {
+    QuickEventClaim(String subscription, TableNames names, int limitMillis) {
         String table = names.qualified(TableNames.DELIVERY);
         this.subscription = subscription;
         this.sql = CLAIM.formatted(
@@ -50,7 +52,7 @@ final class QuickEventClaim implements QuickClaim {
                 COLUMNS,
                 HAS_NO_ROW.formatted(table),
                 KEY_IS_FREE.formatted(table),
-                isUnmarked);
+                IS_UNMARKED.formatted(names.qualified(TableNames.ERASED_EVENT)));
     }
 
     @Override

@@ -44,8 +44,7 @@ final class SharedEvents implements SharedClaim.Statements {
     private final String select;
     private final String complete;
 
-    /** @param isUnmarked the condition that no erasure has marked the event {@code e} */
-    SharedEvents(String subscription, TableNames names, int limitMillis, String isUnmarked) {
+    SharedEvents(String subscription, TableNames names, int limitMillis) {
         String table = names.qualified(TableNames.DELIVERY);
         String lockKey = names.qualified("lock_key");
         String keyIsFree = QuickEventClaim.KEY_IS_FREE.formatted(table);
@@ -57,7 +56,7 @@ final class SharedEvents implements SharedClaim.Statements {
                 SharedClaim.LOCKED,
                 QuickEventClaim.HAS_NO_ROW.formatted(table),
                 keyIsFree,
-                isUnmarked);
+                QuickEventClaim.IS_UNMARKED.formatted(names.qualified(TableNames.ERASED_EVENT)));
         this.complete = COMPLETE.formatted(table, keyIsFree) + SharedClaim.ARE_ALL_DONE;
     }
 

@@ -86,7 +86,7 @@ public record SubscriptionOffsets(
         Map<TopicPartition, OffsetAndMetadata> first = new HashMap<>();
         Map<String, String> current = new HashMap<>();
         AdminCalls.await(admin.describeTopics(topics).allTopicNames()).forEach((name, topic) -> {
-            // Release 0.1.0 stored no partition count, so infer it from the highest partition with an offset.
+            // The namespace may have no stored partition count, so infer it from the highest partition with an offset.
             int withOffsets = committed.keySet().stream()
                     .filter(each -> each.topic().equals(name))
                     .mapToInt(each -> each.partition() + 1)

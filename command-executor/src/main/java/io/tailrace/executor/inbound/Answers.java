@@ -27,7 +27,6 @@ final class Answers {
         if (candidates.isEmpty()) {
             return Set.of();
         }
-        table.lookForTables();
         Map<UUID, Boolean> verdicts = new HashMap<>();
         table.at(candidates.stream().map(Candidate::position).toList())
                 .forEach(known -> verdicts.put(known.position(), known.outcome() != InboundOutcome.OWN));

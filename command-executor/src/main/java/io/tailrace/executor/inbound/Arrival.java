@@ -39,7 +39,7 @@ public record Arrival(
     }
 
     /**
-     * The record as release 0.4 stores it. That release keeps no {@code inbound_record}, and may still run beside this one.
+     * The record as release 0.4 stored it. Those rows have no {@code inbound_record}, and must not take effect again.
      *
      * @param timestampMillis the record's time in Kafka
      */

@@ -192,11 +192,6 @@ final class BatchWriter {
     }
 
     private void warnOfDoubts(Identities.Result stored) {
-        if (!records.isMigrated()) {
-            idDoubts.warnOnce(
-                    "The receiver compares records only with the outbox, and can take a new event for a repeat;"
-                            + " run tailrace db migrate");
-        }
         warnOf(
                 stored,
                 InboundOutcome.SHARED,

@@ -36,7 +36,6 @@ final class EarlierRecords {
 
     EarlierRecords(InboundRecords table, List<Arrival> batch) throws SQLException {
         this.table = table;
-        table.lookForTables();
         Set<UUID> eventIds = new HashSet<>();
         Set<UUID> senderIds = new HashSet<>();
         for (Arrival arrival : batch) {

@@ -20,47 +20,37 @@ import org.apache.kafka.common.TopicPartition;
  */
 final class FirstPositions {
 
-    private final InboundTable positions;
     private final InboundStartTable starts;
     private final Instant startedAt;
-    private boolean isMigrated;
+    private boolean hasNotedStart;
     private Map<TopicPartition, History> histories = Map.of();
 
     /** @param startedAt a time before the executor became ready */
-    FirstPositions(InboundTable positions, InboundStartTable starts, Instant startedAt) {
-        this.positions = positions;
+    FirstPositions(InboundStartTable starts, Instant startedAt) {
         this.starts = starts;
         this.startedAt = startedAt;
     }
 
     /** Must precede {@link #create}. */
     void noteTopics(Set<String> configured, Set<String> missing) throws SQLException {
-        if (!isMigrated && starts.exists()) {
+        if (!hasNotedStart) {
             starts.noteStart(configured, startedAt);
-            isMigrated = true;
+            hasNotedStart = true;
         }
-        if (isMigrated && !missing.isEmpty()) {
+        if (!missing.isEmpty()) {
             starts.noteMissing(missing);
         }
     }
 
     void create(String inbound, String topic, String topicId, List<Start> partitions, boolean areAdded)
             throws SQLException {
-        if (isMigrated) {
-            starts.create(inbound, topic, topicId, partitions, areAdded);
-        } else {
-            Map<Integer, Long> offsets = partitions.stream().collect(Collectors.toMap(Start::partition, Start::offset));
-            positions.create(inbound, topic, topicId, offsets, areAdded);
-        }
+        starts.create(inbound, topic, topicId, partitions, areAdded);
     }
 
     /** Must follow the reading of the positions, so that a seek in between makes their turns stale. */
     void loadHistories() throws SQLException {
-        if (isMigrated) {
-            histories = starts.unreadHistories().stream()
-                    .collect(
-                            Collectors.toMap(each -> new TopicPartition(each.topic(), each.partition()), each -> each));
-        }
+        histories = starts.unreadHistories().stream()
+                .collect(Collectors.toMap(each -> new TopicPartition(each.topic(), each.partition()), each -> each));
     }
 
     boolean isHistory(ConsumerRecord<?, ?> record) {

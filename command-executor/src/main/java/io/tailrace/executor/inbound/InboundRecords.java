@@ -68,7 +68,6 @@ public final class InboundRecords {
     private final String outbox;
     private final String inbox;
     private final String erased;
-    private boolean isMigrated;
 
     public InboundRecords(Connection connection, TableNames tables) {
         this.connection = connection;
@@ -76,20 +75,6 @@ public final class InboundRecords {
         this.outbox = tables.qualified(tables.outbox());
         this.inbox = tables.qualified(TableNames.DELIVERY);
         this.erased = tables.qualified("erased_event");
-    }
-
-    /** Begins a batch. Until the schema is migrated, no decision is stored, and only the outbox tells of earlier records. */
-    public void lookForTables() throws SQLException {
-        isMigrated = isMigrated
-                || Sql.isTrue(
-                        connection,
-                        "SELECT to_regclass(?) IS NOT NULL AND to_regclass(?) IS NOT NULL",
-                        records,
-                        erased);
-    }
-
-    public boolean isMigrated() {
-        return isMigrated;
     }
 
     public List<Decision> at(Collection<UUID> positions) throws SQLException {
@@ -112,9 +97,6 @@ public final class InboundRecords {
     }
 
     private List<Decision> decisions(String sql, Collection<UUID> ids) throws SQLException {
-        if (!isMigrated) {
-            return List.of();
-        }
         return list(
                 sql,
                 ids,
@@ -151,9 +133,6 @@ public final class InboundRecords {
 
     /** Returns those of the events that an operator has erased. */
     public List<UUID> erasedAmong(Collection<UUID> ids) throws SQLException {
-        if (!isMigrated) {
-            return List.of();
-        }
         return list(
                 "SELECT id FROM %s WHERE id = ANY (%s) AND NOT needs_key".formatted(erased, IDS),
                 ids,
@@ -186,11 +165,8 @@ public final class InboundRecords {
                     UNION ALL SELECT (SELECT min(subscription) FROM %1$s WHERE subscription > s.name) FROM s WHERE s.name IS NOT NULL)
                 SELECT event_id, min(created_at) FROM %1$s
                  WHERE subscription = ANY (ARRAY(SELECT name FROM s)) AND event_id = ANY (%2$s) GROUP BY event_id""".formatted(inbox, IDS);
-        Map<UUID, Instant> known = new HashMap<>();
-        if (isMigrated) {
-            known.putAll(times(
-                    "SELECT id, erased_at FROM %s WHERE id = ANY (%s) AND NOT needs_key".formatted(erased, IDS), ids));
-        }
+        Map<UUID, Instant> known = new HashMap<>(times(
+                "SELECT id, erased_at FROM %s WHERE id = ANY (%s) AND NOT needs_key".formatted(erased, IDS), ids));
         known.putAll(times(sql, ids));
         return known;
     }
@@ -206,7 +182,7 @@ public final class InboundRecords {
 
     /** A record that is read again with the same outcome keeps its time, so that no count has it twice. */
     public void save(Collection<Decision> decisions) throws SQLException {
-        if (!isMigrated || decisions.isEmpty()) {
+        if (decisions.isEmpty()) {
             return;
         }
         Sql.run(

@@ -29,11 +29,6 @@ public final class InboundStartTable {
         this.positions = tables.qualified("inbound_position");
     }
 
-    /** False on a schema that has not been migrated, where no other method may be called. */
-    public boolean exists() throws SQLException {
-        return Sql.isTrue(connection, "SELECT pg_catalog.to_regclass(?) IS NOT NULL", starts);
-    }
-
     /** Keeps the time of an earlier start. */
     public void noteStart(Collection<String> topics, Instant time) throws SQLException {
         Sql.run(

@@ -10,7 +10,6 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** The receiver's statements, on {@code inbound_position} and the outbox. Not thread-safe, as its connection is not. */
@@ -99,26 +98,6 @@ public final class InboundTable {
                         row.getString(8),
                         row.getString(9)),
                 Sql.array(connection, "text", topics, topic -> topic));
-    }
-
-    /**
-     * Adds rows, and leaves those that an operator has set meanwhile.
-     *
-     * @param offsets by partition
-     */
-    public void create(String inbound, String topic, String topicId, Map<Integer, Long> offsets, boolean areAdded)
-            throws SQLException {
-        Sql.run(
-                connection,
-                """
-                INSERT INTO %s (topic, inbound, topic_id, added, partition, next_offset)
-                SELECT ?, ?, ?, ?, * FROM unnest(?::int[], ?::bigint[]) ON CONFLICT DO NOTHING""".formatted(positions),
-                topic,
-                inbound,
-                topicId,
-                areAdded,
-                Sql.array(connection, "int4", offsets.entrySet(), Map.Entry::getKey),
-                Sql.array(connection, "int8", offsets.entrySet(), Map.Entry::getValue));
     }
 
     public void refuse(Collection<Position> refused, String refusal) throws SQLException {

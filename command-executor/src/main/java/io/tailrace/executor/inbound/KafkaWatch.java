@@ -8,7 +8,6 @@ import io.tailrace.kafka.client.ClientSettings;
 import io.tailrace.kafka.client.KafkaClients;
 import io.tailrace.kafka.client.KafkaErrors;
 import io.tailrace.kafka.offsets.GroupOffsetInitializer;
-import io.tailrace.kafka.offsets.RouterGroup;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -34,7 +33,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Asks Kafka about the sender's topics and the own routers. It has a thread, so that no batch waits for it. Thread-safe. */
+/** Asks Kafka about the sender's topics and the own subscriptions. It has a thread, so that no batch waits for it. Thread-safe. */
 final class KafkaWatch implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(KafkaWatch.class);
@@ -163,9 +162,9 @@ final class KafkaWatch implements AutoCloseable {
                         "subscription %s has from: latest and has never run, so it would skip these events; start an executor with its handlers"
                                 .formatted(unstarted.get(0)));
             }
-            return RouterGroup.obstacleToReceiving(admin, config.namespace());
+            return Optional.empty();
         } catch (KafkaException e) {
-            return Optional.of("the state of the routers and subscriptions is unknown. " + explain(e));
+            return Optional.of("the state of the subscriptions is unknown. " + explain(e));
         }
     }
 

@@ -23,7 +23,6 @@ import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Supplier;
@@ -162,7 +161,7 @@ public final class Receiver implements AutoCloseable {
         Connection opened = Sessions.of(config.source(), SessionPurpose.WORKER)
                 .named("tailrace receiver")
                 .socketTimeout(InboundTable.IDLE_LIMIT)
-                .open();
+                .openMigrated();
         connection = opened;
         AdvisoryLocks.expireAfter(opened, InboundTable.IDLE_LIMIT);
         return AdvisoryLocks.tryLock(
@@ -178,13 +177,10 @@ public final class Receiver implements AutoCloseable {
                     + "; PostgreSQL's log has its message";
         }
         String message = String.valueOf(error.getMessage()).lines().findFirst().orElse("");
-        return switch (Objects.requireNonNullElse(error.getSQLState(), "")) {
-            case "42P01" -> "the schema is too old for inbound; run tailrace db migrate (" + message + ")";
-            case "42501" ->
-                "the executor's role lacks a right, or a row-security policy rejects an event; tailrace db check names"
-                        + " a missing grant (" + message + ")";
-            default -> "the database cannot store received events: " + message;
-        };
+        return "42501".equals(error.getSQLState())
+                ? "the executor's role lacks a right, or a row-security policy rejects an event; tailrace db check names"
+                        + " a missing grant (" + message + ")"
+                : "the database cannot store received events: " + message;
     }
 
     /** A function can raise any text with any SQLSTATE. Its errors have a context, but so have deadlocks and timeouts. */

@@ -117,13 +117,13 @@ final class ReceiverSession implements AutoCloseable {
         this.decoders = decoders;
         this.status = status;
         this.table = new InboundTable(connection, config.source().tables());
-        // Fails without the table, before a Kafka client is made.
+        // Fails without the right to read the table, before a Kafka client is made.
         table.load(List.of());
         this.writer = new BatchWriter(connection, table, config);
         this.consumer = new InboundConsumer(config.kafka());
         this.watch = new KafkaWatch(config, decoders.keySet());
         this.beginnings = new FirstPositions(
-                table, new InboundStartTable(connection, config.source().tables()), startedAt);
+                new InboundStartTable(connection, config.source().tables()), startedAt);
         this.gates = new TopicGates(config, inboundOfTopic, table, beginnings, watch, status);
         watch.start();
     }

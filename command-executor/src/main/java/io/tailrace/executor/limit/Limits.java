@@ -93,11 +93,11 @@ public final class Limits implements AutoCloseable {
     }
 
     /**
-     * Starts to borrow permits. An unreachable database is retried in the background.
+     * Checks the role's privileges. An unreachable database passes.
      *
-     * @throws StartRefused if there are limits, and the database lacks their functions or the role may not call them
+     * @throws StartRefused if there are limits, and the role may not call their functions
      */
-    public void start() {
+    public void requirePrivileges() {
         if (rules.all().isEmpty()) {
             return;
         }
@@ -108,8 +108,14 @@ public final class Limits implements AutoCloseable {
         } catch (SQLException error) {
             LOG.debug("Cannot check the functions for limits yet", error);
         }
-        syncing.start();
-        waking.start();
+    }
+
+    /** Starts to borrow permits. */
+    public void start() {
+        if (!rules.all().isEmpty()) {
+            syncing.start();
+            waking.start();
+        }
     }
 
     public boolean isLimited(String name) {

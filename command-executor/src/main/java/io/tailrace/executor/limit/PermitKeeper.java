@@ -52,7 +52,6 @@ final class PermitKeeper {
     private @Nullable Connection session;
     private long generation;
     private boolean hasPresence;
-    private boolean keepsTerms;
     private long syncedAtNanos = System.nanoTime() - HEARTBEAT.toNanos();
 
     /** @param longestRun how long a run can last after its executor has fallen silent */
@@ -89,8 +88,7 @@ final class PermitKeeper {
     }
 
     private void sync(Connection connection) throws SQLException {
-        keepsTerms = keepsTerms || table.keepsTerms(connection);
-        Limiter.Sync sync = fitToSchema(limiter.nextSync());
+        Limiter.Sync sync = limiter.nextSync();
         if (sync.asks().isEmpty() && sync.sentAtNanos() - syncedAtNanos < HEARTBEAT.toNanos()) {
             return;
         }
@@ -104,10 +102,6 @@ final class PermitKeeper {
         }
         syncedAtNanos = sync.sentAtNanos();
         health.onAnswer(Duration.ofNanos(System.nanoTime() - syncedAtNanos));
-    }
-
-    private Limiter.Sync fitToSchema(Limiter.Sync sync) {
-        return keepsTerms ? sync : new Limiter.Sync(sync.asks(), sync.sentAtNanos(), PermitTable.DEFAULT_TERM);
     }
 
     Health health() {

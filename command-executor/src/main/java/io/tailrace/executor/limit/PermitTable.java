@@ -2,7 +2,6 @@ package io.tailrace.executor.limit;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.LimitConfig;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.postgres.AdvisoryLocks;
@@ -10,7 +9,6 @@ import io.tailrace.postgres.Sql;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -28,17 +26,14 @@ import org.jspecify.annotations.Nullable;
  */
 public final class PermitTable {
 
-    /** The term of the call without one. A schema before version 19 knows no other. */
-    public static final Duration DEFAULT_TERM = Duration.ofSeconds(1);
-
     private static final List<String> FUNCTIONS = List.of(
-            "sync_permits(text,uuid,bigint,jsonb)",
+            "sync_permits(text,uuid,bigint,jsonb,integer)",
             "confirm_limit(text,text,text[],text,integer,boolean,integer,bigint)",
             "park_flow(text,text,text,text)",
             "wake_limited(text)");
 
     private static final String UNUSABLE_FUNCTIONS = """
-            SELECT f, to_regprocedure(f) IS NULL, quote_ident(current_user) FROM unnest(?::text[]) AS u (f)
+            SELECT quote_ident(current_user) FROM unnest(?::text[]) AS u (f)
             WHERE has_function_privilege(to_regprocedure(f)::oid, 'EXECUTE') IS NOT TRUE""";
 
     private final String channel;
@@ -83,21 +78,10 @@ public final class PermitTable {
         return Sql.first(
                 connection,
                 UNUSABLE_FUNCTIONS,
-                row -> row.getBoolean(2)
-                        ? "limits need the database function %s: %s"
-                                .formatted(row.getString(1), StartRefused.MIGRATION_ADVICE)
-                        : "role %1$s may not call the functions for limits: GRANT EXECUTE ON ALL FUNCTIONS IN SCHEMA %2$s TO %1$s"
-                                .formatted(row.getString(3), schema),
+                row ->
+                        "role %1$s may not call the functions for limits: GRANT EXECUTE ON ALL FUNCTIONS IN SCHEMA %2$s TO %1$s"
+                                .formatted(row.getString(1), schema),
                 Sql.array(connection, "text", FUNCTIONS, function -> schema + "." + function));
-    }
-
-    /** Whether the schema has been migrated far enough for {@link #sync} to take any term. */
-    public boolean keepsTerms(Connection connection) throws SQLException {
-        return Sql.one(
-                connection,
-                "SELECT has_function_privilege(to_regprocedure(?)::oid, 'EXECUTE') IS TRUE",
-                row -> row.getBoolean(1),
-                schema + ".sync_permits(text,uuid,bigint,jsonb,integer)");
     }
 
     /** Takes the lock that shows others that the executor is alive, even while it does not sync. */
@@ -116,16 +100,15 @@ public final class PermitTable {
         record Row(String bucket, @Nullable Long granted) {}
         Map<String, Integer> granted = new HashMap<>();
         Set<String> contested = new HashSet<>();
-        List<Object> arguments = new ArrayList<>(List.of(channel, executor, generation, toJson(asks)));
-        boolean hasTerm = !term.equals(DEFAULT_TERM);
-        if (hasTerm) {
-            arguments.add(Math.toIntExact(term.toMillis()));
-        }
         List<Row> rows = Sql.list(
                 connection,
-                select + (hasTerm ? "sync_permits(?,?,?,?::jsonb,?)" : "sync_permits(?,?,?,?::jsonb)"),
+                select + "sync_permits(?,?,?,?::jsonb,?)",
                 row -> new Row(row.getString("bucket"), Sql.nullableLong(row, "granted")),
-                arguments.toArray());
+                channel,
+                executor,
+                generation,
+                toJson(asks),
+                Math.toIntExact(term.toMillis()));
         for (Row row : rows) {
             Long permits = row.granted();
             if (permits == null) {

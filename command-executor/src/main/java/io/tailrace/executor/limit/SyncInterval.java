@@ -11,7 +11,7 @@ import java.time.Duration;
  */
 final class SyncInterval {
 
-    static final Duration MIN_TERM = PermitTable.DEFAULT_TERM;
+    static final Duration MIN_TERM = Duration.ofSeconds(1);
 
     /** Bounds the time for which one sync keeps the other executors waiting. */
     static final int MAX_ASKS = 200;

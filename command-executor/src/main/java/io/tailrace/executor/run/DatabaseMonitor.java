@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -52,6 +53,8 @@ public final class DatabaseMonitor implements AutoCloseable {
 
     /** Each SQLSTATE is logged once, because the same error usually affects all rows. */
     private final Set<String> loggedStates = ConcurrentHashMap.newKeySet();
+
+    private final CompletableFuture<Void> firstReady = new CompletableFuture<>();
 
     private Health health = new Health(State.STARTING, "the database has not been checked yet");
 
@@ -92,6 +95,11 @@ public final class DatabaseMonitor implements AutoCloseable {
             }
             markDown(e);
         }
+    }
+
+    /** Runs a brief action once the database has first met the requirements, or now if it already has. */
+    public void whenFirstReady(Runnable action) {
+        var _ = firstReady.thenRun(action);
     }
 
     /** Pauses the workers and starts probing after a connection failure. */
@@ -219,6 +227,7 @@ public final class DatabaseMonitor implements AutoCloseable {
         metrics.setSourceDown(state != State.READY);
         if (state == State.READY) {
             LOG.info("Database is available; handlers can run: source={}", source);
+            firstReady.complete(null);
             queues.resume();
         } else {
             LOG.warn(

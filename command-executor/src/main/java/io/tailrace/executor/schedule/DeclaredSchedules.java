@@ -38,7 +38,7 @@ public final class DeclaredSchedules {
         }
     }
 
-    /** Checks that the only source can store its schedules, if it has any. A database that is down passes. */
+    /** Checks that the only source can store its schedules, if it has any. A database that is down or not migrated is left to the executor's own check. */
     public static void requireStorable(TailraceConfig config, Handlers handlers) {
         if (of(config, handlers).isEmpty()) {
             return;
@@ -46,7 +46,7 @@ public final class DeclaredSchedules {
         SourceConfig source = config.source();
         try (Connection connection = Sessions.of(source, SessionPurpose.WORKER)
                 .socketTimeout(Duration.ofSeconds(5))
-                .open()) {
+                .openMigrated()) {
             new ScheduleTable(connection, source.tables()).measure(0);
         } catch (SQLException e) {
             ScheduleSql.setupProblem(e, source).ifPresent(problem -> {

@@ -47,7 +47,7 @@ public final class StoredStart {
 
     private static final String UNUSABLE =
             "its start cannot be stored, so it would skip events after a loss of Kafka's data."
-                    + " Run tailrace db migrate, and grant this role SELECT, INSERT and DELETE on subscription_start";
+                    + " Grant this role SELECT, INSERT and DELETE on subscription_start";
 
     private final TailraceConfig config;
     private final SubscriptionConfig subscription;

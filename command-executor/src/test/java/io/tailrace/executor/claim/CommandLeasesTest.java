@@ -6,7 +6,6 @@ import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.record.Place;
 import io.tailrace.contract.record.Reason;
 import io.tailrace.executor.claim.Claim.Verdict;
-import io.tailrace.postgres.Sql;
 import io.tailrace.schema.Scope;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
@@ -142,23 +141,6 @@ class CommandLeasesTest {
             stack.execute("SELECT tailrace.run_command_now('" + id + "')");
             Claim again = table.claim(connection, request(id, "k", 5, 1));
             assertThat(again.requireRow().progress().attempts()).isZero();
-        }
-    }
-
-    @Test
-    void reservationHasNoTokenBeforeTheMigration(Stack stack) throws Exception {
-        UUID id = insert(stack, "k");
-        try (Connection connection = stack.connect()) {
-            connection.setAutoCommit(false);
-            Claim claimed = leases.convertToClaim(connection, acquireLease(connection, id, 5), token)
-                    .orElseThrow();
-            Sql.run(connection, "DROP FUNCTION tailrace.begin_external_delivery");
-            leases.reserve(connection, claimed, LEASE);
-
-            String sql =
-                    "SELECT claim_token IS NULL AND claimed_until > now() FROM tailrace.internal_command WHERE id = ?";
-            assertThat(Sql.isTrue(connection, sql, id)).isTrue();
-            connection.rollback();
         }
     }
 

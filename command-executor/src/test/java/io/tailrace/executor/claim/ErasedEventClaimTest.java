@@ -85,25 +85,6 @@ class ErasedEventClaimTest {
         }
     }
 
-    @Test
-    void executorThatStartedBeforeTheMigrationSeesMarks(Stack stack) throws SQLException {
-        stack.execute("ALTER TABLE tailrace.erased_event RENAME TO not_yet");
-        try (Connection connection = ClaimDatabase.open(stack)) {
-            List<ClaimRequest> events = RowKind.EVENT.due(connection, "a", "b");
-            table.checkRequirements(connection);
-            assertThat(table.claim(connection, events.get(0)).verdict()).isEqualTo(Claim.Verdict.RUN);
-            connection.rollback();
-
-            stack.execute("ALTER TABLE tailrace.not_yet RENAME TO erased_event");
-            mark(stack, events.get(0));
-
-            assertThat(table.claim(connection, events.get(0)).verdict()).isEqualTo(Claim.Verdict.SETTLED);
-            connection.commit();
-            assertThat(claimShared(connection, events))
-                    .containsExactly(events.get(1).id());
-        }
-    }
-
     private List<UUID> claimShared(Connection connection, List<ClaimRequest> events) throws SQLException {
         SharedClaim shared = table.claimMany(connection, events);
         return events.stream()

@@ -174,16 +174,19 @@ class EventLeasesTest {
     }
 
     @Test
-    void onlyAWebhookNeedsTheMigration() throws SQLException {
-        assertThat(table.checkRequirements(connection)).isEmpty();
-        Sql.run(connection, "DROP FUNCTION tailrace.begin_external_delivery");
+    void onlyAWebhookNeedsTheRightToLease(Stack stack) throws SQLException {
+        // The role is rolled back with this transaction.
+        Sql.run(connection, """
+                CREATE ROLE %1$s; GRANT USAGE ON SCHEMA tailrace TO %1$s; GRANT ALL ON tailrace.delivery TO %1$s;
+                GRANT EXECUTE ON ALL FUNCTIONS IN SCHEMA tailrace TO %1$s;
+                REVOKE EXECUTE ON FUNCTION tailrace.begin_external_delivery FROM %1$s; SET LOCAL ROLE %1$s""".formatted(stack.namespace() + "_worker"));
 
         assertThat(new InboxTable("billing", TableNames.DEFAULT, LIMIT).checkRequirements(connection))
                 .isEmpty();
         assertThat(table.checkRequirements(connection))
                 .singleElement()
                 .asString()
-                .contains("tailrace db migrate", "subscriptions.crm.webhook");
+                .contains("GRANT EXECUTE");
     }
 
     private Claim lease(ClaimRequest event) throws SQLException {

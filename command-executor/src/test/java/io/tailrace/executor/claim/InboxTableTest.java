@@ -318,7 +318,7 @@ class InboxTableTest {
             assertThat(table.checkRequirements(connection))
                     .singleElement()
                     .asString()
-                    .contains("stamp_delivery_held", "the inbox alone is not enough for a subscription");
+                    .contains("incomplete", "tailrace db migrate");
             connection.commit();
             ClaimDatabase.migrate(stack, Scope.ALL);
             assertThat(table.checkRequirements(connection)).isEmpty();

@@ -22,7 +22,6 @@ class ReceiverFaultsTest {
     void damagedRecordsAndRefusedRowsHoldOnlyTheirPartitions(Stack stack) throws Exception {
         try (ReceiverFixture billing = new ReceiverFixture(stack, Map.of(), "orders")) {
             stack.createTopic("orders", 4);
-            billing.joinAsRouter("orders", true);
             stack.execute("CREATE FUNCTION refuse() RETURNS trigger LANGUAGE plpgsql"
                     + " AS $$BEGIN RAISE 'banned' USING ERRCODE = 'insufficient_privilege'; END$$");
             stack.execute("CREATE TRIGGER refuse BEFORE INSERT ON tailrace.outbox FOR EACH ROW"
@@ -59,7 +58,6 @@ class ReceiverFaultsTest {
     void aRowThatADeferredConstraintRefusesBecomesUnreadable(Stack stack) throws Exception {
         try (ReceiverFixture billing = new ReceiverFixture(stack, Map.of(), "orders")) {
             stack.createTopic("orders", 1);
-            billing.joinAsRouter("orders", true);
             stack.execute(
                     "CREATE TABLE tenant (id text PRIMARY KEY)",
                     "ALTER TABLE tailrace.outbox ADD FOREIGN KEY (tenant_id) REFERENCES tenant INITIALLY DEFERRED");
@@ -88,7 +86,6 @@ class ReceiverFaultsTest {
                         .all()
                         .get();
                 billing.send("orders", 1, 1);
-                billing.joinAsRouter("orders", true);
                 Receiver receiver = billing.start();
                 billing.awaitStored(1);
 

@@ -13,7 +13,6 @@ import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.kafka.client.ClientSettings;
 import io.tailrace.kafka.client.KafkaClients;
-import io.tailrace.kafka.offsets.RouterGroup;
 import io.tailrace.localservers.harness.SqlRunner;
 import io.tailrace.schema.Ownership;
 import io.tailrace.schema.Schema;
@@ -29,7 +28,6 @@ import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.awaitility.Awaitility;
@@ -105,23 +103,6 @@ final class ReceiverFixture implements AutoCloseable {
                 Instant.now()));
         receiver.start();
         return receiver;
-    }
-
-    /** Joins the routers' group as a router of this release, or of an older one. */
-    KafkaConsumer<byte[], byte[]> joinAsRouter(String topic, boolean isCurrent) {
-        Map<String, Object> settings = ClientSettings.consumer(config.kafka());
-        settings.put("group.id", config.namespace().routerApplicationId());
-        settings.put("auto.offset.reset", "latest");
-        if (isCurrent) {
-            settings.put("group.instance.id", "test" + RouterGroup.INSTANCE_SUFFIX + "-1");
-        }
-        KafkaConsumer<byte[], byte[]> member = closeLater(KafkaClients.consumer(settings));
-        member.subscribe(List.of(topic(topic)));
-        await(() -> {
-            member.poll(Duration.ofMillis(100));
-            assertThat(member.assignment()).isNotEmpty();
-        });
-        return member;
     }
 
     KafkaProducer<byte[], byte[]> transactionalSender() {

@@ -48,7 +48,6 @@ class ReceiverTest {
     void storesEachCommittedEventOnceAndInOrder(Stack stack) throws Exception {
         try (ReceiverFixture billing = new ReceiverFixture(stack, Map.of(), "orders")) {
             stack.createTopic("orders", 1);
-            billing.joinAsRouter("orders", true);
             String shared = "ce_id=" + UUID.randomUUID();
             stack.execute("ALTER TABLE tailrace.outbox ADD CHECK (tenant_id <> 'banned')");
             billing.send("orders", 0, 1);
@@ -99,7 +98,6 @@ class ReceiverTest {
     void commitsWithTheServersLevel(Stack stack) throws Exception {
         try (ReceiverFixture billing = new ReceiverFixture(stack, Map.of(), "orders")) {
             stack.createTopic("orders", 1);
-            billing.joinAsRouter("orders", true);
             CommitLevels.record(stack);
             billing.send("orders", 0, 1);
             billing.send("orders", 0, 2);
@@ -116,7 +114,6 @@ class ReceiverTest {
     void aPollThatDecodesToManyMegabytesIsStoredInSeveralBatches(Stack stack) throws Exception {
         try (ReceiverFixture billing = new ReceiverFixture(stack, Map.of(), "orders")) {
             stack.createTopic("orders", 1);
-            billing.joinAsRouter("orders", true);
             billing.padding = 6 << 20;
             for (int number = 1; number <= 4; number++) {
                 billing.send("orders", 0, number, "tailrace-encoded=application/json");
@@ -138,7 +135,6 @@ class ReceiverTest {
                 Connection operator = stack.connect();
                 Statement seek = operator.createStatement()) {
             stack.createTopic("orders", 1);
-            billing.joinAsRouter("orders", true);
             billing.send("orders", 0, 1);
             billing.start();
             billing.awaitStored(1);
@@ -160,7 +156,6 @@ class ReceiverTest {
                 Connection blocker = stack.connect();
                 Statement lock = blocker.createStatement()) {
             stack.createTopic("orders", 1);
-            billing.joinAsRouter("orders", true);
             billing.send("orders", 0, 1);
             Receiver first = billing.start(new SimpleMeterRegistry());
             billing.awaitStored(1);
@@ -190,24 +185,27 @@ class ReceiverTest {
 
     @Test
     @Tag("long")
-    void waitsForTableTopicSubscriptionAndRouters(Stack stack) throws Exception {
+    void waitsForMigrationTopicAndSubscription(Stack stack) throws Exception {
         Map<String, ?> late =
                 Map.of("subscriptions", Map.of("crm", Map.of("events", List.of("sales.*"), "from", "latest")));
         try (ReceiverFixture billing = new ReceiverFixture(stack, late, "orders");
                 Admin admin = stack.admin()) {
             stack.createTopic("operations", 1);
-            stack.execute("ALTER TABLE tailrace.inbound_position RENAME TO absent");
+            stack.execute("ALTER FUNCTION tailrace.schema_25 RENAME TO schema_24");
             Receiver receiver = billing.start();
             billing.await(() -> assertThat(receiver.detail()).contains("tailrace db migrate"));
 
-            stack.execute("ALTER TABLE tailrace.absent RENAME TO inbound_position");
+            stack.execute("ALTER FUNCTION tailrace.schema_24 RENAME TO schema_25");
             billing.await(() -> assertThat(receiver.detail()).contains("does not exist"));
 
             stack.createTopic("orders", 1);
             billing.send("orders", 0, 1);
             billing.awaitWaiting(receiver, "subscription crm");
 
-            var old = billing.joinAsRouter("orders", false);
+            billing.awaitStored();
+            billing.await(() -> assertThat(
+                            billing.meters.get("tailrace.inbound.lag").gauge().value())
+                    .isOne());
             String redelivery = billing.config.topicNames().redelivery("crm");
             stack.createTopic(redelivery.substring(stack.namespace().length() + 1), 1);
             admin.alterConsumerGroupOffsets(
@@ -218,13 +216,6 @@ class ReceiverTest {
                             Map.of(new TopicPartition(redelivery, 0), new OffsetAndMetadata(0)))
                     .all()
                     .get();
-            billing.awaitWaiting(receiver, "is too old");
-            billing.awaitStored();
-            assertThat(billing.meters.get("tailrace.inbound.lag").gauge().value())
-                    .isOne();
-
-            old.close();
-            billing.joinAsRouter("orders", true);
             billing.awaitStored(1);
             billing.awaitQuery("SELECT count(waiting) FROM tailrace.inbound_position", "0");
             billing.await(() -> assertThat(receiver.detail()).isEmpty());
@@ -238,7 +229,6 @@ class ReceiverTest {
                 Admin admin = stack.admin()) {
             stack.createTopic("orders", 2);
             stack.createTopic("private", 1);
-            billing.joinAsRouter("orders", true);
             billing.send("private", 0, 5);
             ResourcePattern topic =
                     new ResourcePattern(ResourceType.TOPIC, billing.topic("private"), PatternType.LITERAL);
@@ -273,7 +263,6 @@ class ReceiverTest {
     void leavesABacklogInKafkaWhileTheSlotLags(Stack stack) throws Exception {
         try (ReceiverFixture billing = new ReceiverFixture(stack, Map.of(), "orders")) {
             stack.createTopic("orders", 1);
-            billing.joinAsRouter("orders", true);
             billing.send("orders", 0, 1);
             String slot = "'" + billing.config.slot() + "'";
             billing.query("SELECT pg_create_logical_replication_slot(" + slot + ", 'pgoutput')"
@@ -299,7 +288,6 @@ class ReceiverTest {
         Random random = new Random(seed);
         try (ReceiverFixture billing = new ReceiverFixture(stack, Map.of(), "orders")) {
             stack.createTopic("orders", 1);
-            billing.joinAsRouter("orders", true);
             billing.start();
             billing.start(new SimpleMeterRegistry());
             int sent = 0;
@@ -341,7 +329,6 @@ class ReceiverTest {
             stack.createTopic("expiring", 2);
             stack.createTopic("recreated", 1);
             stack.createTopic("sound", 1);
-            billing.joinAsRouter("sound", true);
             Receiver first = billing.start();
             billing.awaitQuery(OFFSETS, "0", "0", "0", "0");
             first.close();
@@ -375,7 +362,6 @@ class ReceiverTest {
                 Admin admin = stack.admin()) {
             stack.createTopic("orders", 1);
             stack.createTopic("raw", 1);
-            billing.joinAsRouter("raw", true);
             Receiver first = billing.start();
             billing.awaitQuery(OFFSETS, "0");
             admin.createPartitions(Map.of(billing.topic("orders"), NewPartitions.increaseTo(2)))
@@ -401,7 +387,6 @@ class ReceiverTest {
         CompletableFuture<Boolean> release = new CompletableFuture<>();
         try (ReceiverFixture billing = new ReceiverFixture(stack, Map.of(), "orders")) {
             stack.createTopic("orders", 1);
-            billing.joinAsRouter("orders", true);
             billing.onDecode = release::join;
             billing.send("orders", 0, 1, "tailrace-encoded=application/json");
             Receiver receiver = billing.start();

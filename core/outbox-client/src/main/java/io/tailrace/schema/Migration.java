@@ -28,7 +28,7 @@ record Migration(Kind kind, int version, String description, Scope part, List<St
     }
 
     /** Rises with every change to a repeatable file. A build never replaces a file that was applied with a higher revision. */
-    static final int REVISION = 11;
+    static final int REVISION = 12;
 
     private static final Migration INBOX = versioned(1, "inbox", Scope.INBOX, "delivery");
 
@@ -144,7 +144,9 @@ record Migration(Kind kind, int version, String description, Scope part, List<St
             repeatable("subscribers", Scope.ALL),
             repeatable("inserts", Scope.ALL),
             repeatable("triggers", Scope.ALL),
-            repeatable("inbox_deletions", Scope.ALL));
+            repeatable("inbox_deletions", Scope.ALL),
+            // Must stay last, because parts take its function for the end of the migration.
+            repeatable("version", Scope.ALL));
 
     private static final Map<String, String> RELEASED_CHECKSUMS = SqlTemplate.readResource(
                     "released_checksums.properties")

@@ -27,7 +27,8 @@ class RepeatableFilesTest {
             "e4f08848f03b",
             "0162ceeb3f9b",
             "61853cbff7a1",
-            "ef554b236413");
+            "ef554b236413",
+            "8b607e154cc5");
 
     @Test
     void changedFileRequiresNewRevision() {
@@ -38,6 +39,11 @@ class RepeatableFilesTest {
                 .as("a repeatable file changed: add its digest here and raise Migration.REVISION")
                 .endsWith(Sha256.hex(checksums).substring(0, 12))
                 .hasSize(Migration.REVISION);
+    }
+
+    @Test
+    void functionWithTheVersionComesLast() {
+        assertThat(Migration.ALL.getLast().name()).isEqualTo("R__version");
     }
 
     @Test

@@ -8,8 +8,8 @@ import java.util.Optional;
 /**
  * Session-level PostgreSQL advisory locks that also work behind a transaction pooler.
  *
- * <p>Behind a pooler they are transaction locks held by a second connection. Both forms use the keys of release 0.1.0,
- * so they exclude each other and that release, which a lease row would not. The second connection's transaction has no
+ * <p>Behind a pooler they are transaction locks held by a second connection. Both forms use the same keys,
+ * so they exclude each other. The second connection's transaction has no
  * id and no snapshot, so it does not hold back vacuum.
  */
 public final class AdvisoryLocks {

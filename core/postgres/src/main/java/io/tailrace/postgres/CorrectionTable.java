@@ -54,7 +54,7 @@ public final class CorrectionTable {
 
     /** Whether the table may have rows. Until then, no role needs a privilege on it. */
     public boolean isUsed(Connection connection) throws SQLException {
-        if (!isUsed && Sql.isTrue(connection, "SELECT pg_relation_size(to_regclass(?)) > 0", table)) {
+        if (!isUsed && Sql.isTrue(connection, "SELECT pg_relation_size(?::regclass) > 0", table)) {
             isUsed = true;
         }
         return isUsed;

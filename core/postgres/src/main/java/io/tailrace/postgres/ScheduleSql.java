@@ -1,6 +1,5 @@
 package io.tailrace.postgres;
 
-import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.schedule.Schedule;
@@ -46,18 +45,14 @@ public final class ScheduleSql {
                 .map(OffsetDateTime::toInstant);
     }
 
-    /** Returns cause and fix if a call failed because the schema is too old, or the role lacks a privilege. */
+    /** Returns cause and fix if a call failed because the role lacks a privilege. */
     public static Optional<String> setupProblem(SQLException error, SourceConfig source) {
-        return switch (String.valueOf(error.getSQLState())) {
-            case "42883", "3F000" ->
-                Optional.of("the database %s lacks the functions for schedules; %s"
-                        .formatted(source.database(), StartRefused.MIGRATION_ADVICE));
-            case "42501" ->
-                Optional.of(("the role %2$s may not call the functions for schedules;"
-                                + " for an executor or operator, run GRANT EXECUTE ON ALL FUNCTIONS IN SCHEMA %1$s TO %2$s;"
-                                + " a role that only reads needs list_schedules and list_occurrences")
-                        .formatted(TableNames.quoted(source.tables().schema()), TableNames.quoted(source.user())));
-            default -> Optional.empty();
-        };
+        if (!"42501".equals(error.getSQLState())) {
+            return Optional.empty();
+        }
+        return Optional.of(("the role %2$s may not call the functions for schedules;"
+                        + " for an executor or operator, run GRANT EXECUTE ON ALL FUNCTIONS IN SCHEMA %1$s TO %2$s;"
+                        + " a role that only reads needs list_schedules and list_occurrences")
+                .formatted(TableNames.quoted(source.tables().schema()), TableNames.quoted(source.user())));
     }
 }

@@ -87,6 +87,22 @@ public final class Sessions {
         return JvmTimeZone.open(this::openOnce);
     }
 
+    /**
+     * Like {@link #open}, for a session that works on Tailrace's tables.
+     *
+     * @throws SQLException also if the schema fails the {@link SchemaCheck}
+     */
+    public Connection openMigrated() throws SQLException {
+        Connection connection = open();
+        try {
+            SchemaCheck.require(connection, source.tables());
+            return connection;
+        } catch (SQLException | RuntimeException e) {
+            connection.close();
+            throw e;
+        }
+    }
+
     private Connection openOnce() throws SQLException {
         BaseConnection connection = login();
         try {

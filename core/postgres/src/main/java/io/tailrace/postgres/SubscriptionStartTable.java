@@ -64,7 +64,7 @@ public final class SubscriptionStartTable {
         this.starts = tables.qualified("subscription_start");
     }
 
-    /** False if the schema is not migrated, or the role lacks its rights. Nothing may be written then. */
+    /** False if the role lacks its rights. Nothing may be written then. */
     public boolean isUsable() throws SQLException {
         return hasRights("{SELECT,INSERT,DELETE}");
     }

@@ -29,14 +29,6 @@ record CommandRows(TableNames tables, ErasureTarget target) implements ChannelTa
             SELECT %s AS is_target, w.wanted, t.outcome, %s
             FROM unnest(?::uuid[]) AS w (wanted), %s(w.wanted) t, LATERAL (SELECT (t.command).*) c""";
 
-    /**
-     * Before schema 22, the trigger keeps no trace of a command that finished long ago, or of a completed one. A record
-     * that is read again would then become a row-gone dead letter, with the payload.
-     */
-    private static final String LEAVE_TRACE = """
-            UPDATE %s SET status = 'CANCELLED', completed_at = clock_timestamp()
-            WHERE id = ANY (?) AND (status = 'COMPLETED' OR status = 'CANCELLED' AND completed_at IS NOT NULL)""";
-
     private record Found(Row row, double due) {}
 
     @Override
@@ -82,9 +74,7 @@ record CommandRows(TableNames tables, ErasureTarget target) implements ChannelTa
 
     @Override
     public void erase(Connection connection, List<Row> rows) throws SQLException {
-        Array ids = ids(connection, rows);
-        Sql.run(connection, LEAVE_TRACE.formatted(table()), ids);
-        Sql.run(connection, "DELETE FROM %s WHERE id = ANY (?)".formatted(table()), ids);
+        Sql.run(connection, "DELETE FROM %s WHERE id = ANY (?)".formatted(table()), ids(connection, rows));
     }
 
     private String table() {

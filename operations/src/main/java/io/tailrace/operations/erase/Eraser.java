@@ -16,7 +16,6 @@ import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -27,7 +26,6 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.apache.kafka.common.KafkaException;
 
 /**
@@ -64,8 +62,7 @@ public final class Eraser {
     private final ErasureCounts erased = new ErasureCounts();
     private final List<String> obstacles = new ArrayList<>();
     private final Progress progress;
-    private final Instant start;
-    private final List<Instant> erasedAt = new ArrayList<>();
+    private boolean hadErased;
 
     /** Empty if the target fits the heap. */
     private final List<Predicate<UUID>> slices = new ArrayList<>();
@@ -105,7 +102,6 @@ public final class Eraser {
         this.request = request;
         this.clock = clock;
         this.deadLetters = new DeadLetterAdmin(config);
-        this.start = clock.instant();
         this.progress = new Progress(listener, PROGRESS_INTERVAL);
         this.events = new KnownEvents(config, request.target(), progress);
         refuseFor(Prerequisites.missing(config));
@@ -154,7 +150,7 @@ public final class Eraser {
 
     /** The rows of two surveys need not fit the heap together. */
     private void releaseSurvey() {
-        survey.firstErased().ifPresent(erasedAt::add);
+        hadErased |= survey.hasErased();
         survey.sources.clear();
     }
 
@@ -256,26 +252,19 @@ public final class Eraser {
     }
 
     private List<String> notes() {
-        return Stream.concat(
-                        survey.unmigrated.stream()
-                                .map(database ->
-                                        "Until tailrace db migrate has run in %s, a new subscription handles the events. Migrate, and erase again."
-                                                .formatted(database)),
-                        events.unreadable().stream()
-                                .map(topic ->
-                                        ("Topic %s could not be read, so a subscription may handle the events that only this topic still has."
-                                                        + " Check its brokers and the operator's ACLs, and erase again.")
-                                                .formatted(topic)))
+        return events.unreadable().stream()
+                .map(topic ->
+                        ("Topic %s could not be read, so a subscription may handle the events that only this topic still has."
+                                        + " Check its brokers and the operator's ACLs, and erase again.")
+                                .formatted(topic))
                 .toList();
     }
 
     private Optional<Instant> ignoredUntil(Counts counts) {
-        Duration inbox = config.retention().inbox();
-        return Stream.concat(erasedAt.stream(), survey.firstErased().stream())
-                .min(Comparator.naturalOrder())
-                .or(() -> Optional.of(start).filter(any -> counts.inboxRows() + counts.markedEvents() > 0))
-                .filter(any -> !inbox.isZero())
-                .map(first -> survey.unmigrated.isEmpty() ? ErasureReport.FOREVER : first.plus(inbox));
+        boolean hasErasedEvents = hadErased || survey.hasErased() || counts.inboxRows() + counts.markedEvents() > 0;
+        return hasErasedEvents && !config.retention().inbox().isZero()
+                ? Optional.of(ErasureReport.FOREVER)
+                : Optional.empty();
     }
 
     private ErasureReport report(Outcome outcome, ErasureCounts counts, List<String> causes) {

@@ -14,7 +14,7 @@ import java.util.Optional;
  * @param notes sentences that say which events a later subscription could still handle
  * @param causes sentences that say why the erasure is incomplete; for a dry run, why it would be refused or incomplete
  * @param remains the copies in Kafka; empty if the erasure is incomplete, because more can still be written
- * @param ignoredUntil {@link #FOREVER}, or on a schema without marks the time when the first cancelled inbox row expires
+ * @param ignoredUntil {@link #FOREVER} if events were erased, unless the inbox keeps its rows for ever
  * @param undelivered the events that wait in the router, and will still reach their destinations
  * @param sharedIds the events whose inbox rows stay, because an event outside the target has the same id
  */

@@ -15,7 +15,6 @@ import java.util.UUID;
  * The target's events in one database, for the table of erased events. An inbox row binds one subscription until the row
  * expires, whereas a mark binds every subscription for good.
  *
- * @param events empty on a schema without that table
  * @param unmarked one event for each id that has no mark yet
  */
 record EventMarks(String table, List<Event> events, List<Event> unmarked) {
@@ -27,10 +26,6 @@ record EventMarks(String table, List<Event> events, List<Event> unmarked) {
             INSERT INTO %s AS m (id) SELECT DISTINCT id FROM unnest(?::uuid[]) AS id ORDER BY id
             ON CONFLICT (id) DO UPDATE SET erased_at = excluded.erased_at, needs_key = false
                 WHERE m.needs_key OR m.erased_at < excluded.erased_at - interval '12 hours'""";
-
-    static boolean hasTable(Connection connection, TableNames tables) throws SQLException {
-        return Sql.isTrue(connection, "SELECT to_regclass(?) IS NOT NULL", tables.qualified(TableNames.ERASED_EVENT));
-    }
 
     static EventMarks find(Connection connection, TableNames tables, List<Event> events) throws SQLException {
         String table = tables.qualified(TableNames.ERASED_EVENT);

@@ -9,8 +9,6 @@ import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Instant;
-import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -63,9 +61,9 @@ record InboxRows(TableNames tables, String source, SubscriptionConfig subscripti
 
     /**
      * @param rows those that are still to be erased, in the order of their events
-     * @param firstErased when the oldest of the others was erased
+     * @param hasErased whether others have been erased before
      */
-    record Found(List<Row> rows, Optional<Instant> firstErased) {}
+    record Found(List<Row> rows, boolean hasErased) {}
 
     private record Stored(
             @Nullable String name,
@@ -92,7 +90,7 @@ record InboxRows(TableNames tables, String source, SubscriptionConfig subscripti
         progress.begin("finding inbox rows of " + channel());
         // Events of the target may share an id, and then a row.
         Map<UUID, Row> rows = new LinkedHashMap<>();
-        List<Instant> erased = new ArrayList<>();
+        boolean hasErased = false;
         for (List<Event> batch : Statements.batches(events, Statements.READ_BATCH)) {
             Map<UUID, Stored> all = read(connection, Sql.array(connection, "uuid", batch, Event::id));
             for (Event event : batch) {
@@ -103,13 +101,10 @@ record InboxRows(TableNames tables, String source, SubscriptionConfig subscripti
                     rows.putIfAbsent(event.id(), event.withoutInboxRow());
                 }
             }
-            all.values().stream()
-                    .flatMap(each -> each.erasedAt().stream())
-                    .min(Comparator.naturalOrder())
-                    .ifPresent(erased::add);
+            hasErased |= all.values().stream().anyMatch(each -> each.erasedAt().isPresent());
             progress.add(batch.size());
         }
-        return new Found(List.copyOf(rows.values()), erased.stream().min(Comparator.naturalOrder()));
+        return new Found(List.copyOf(rows.values()), hasErased);
     }
 
     @Override

@@ -9,7 +9,6 @@ import io.tailrace.postgres.Sql;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 
 /** Checks before any change that every database can be erased from. */
@@ -17,11 +16,6 @@ final class Prerequisites {
 
     private static final List<String> FUNCTIONS =
             List.of("take_command", "request_cancel", "emit_control", "emit_event_due", "write_control");
-
-    /** A migration that is under way has the functions before the trigger. */
-    private static final String IS_MIGRATED = """
-            SELECT to_regproc(?) IS NOT NULL
-                AND EXISTS (SELECT FROM pg_trigger WHERE tgrelid = to_regclass(?) AND tgname = 'tailrace_delete')""";
 
     private static final String IS_TRIGGER_BROKEN =
             "SELECT EXISTS (SELECT FROM %s() WHERE trigger_name = 'tailrace_delete')";
@@ -52,8 +46,7 @@ final class Prerequisites {
         TableNames tables = source.tables();
         String commands = tables.qualified(tables.internalCommand());
         String inbox = tables.qualified(TableNames.DELIVERY);
-        if (!Sql.isTrue(connection, IS_MIGRATED, tables.qualified("request_cancel"), commands)
-                || Sql.isTrue(connection, IS_TRIGGER_BROKEN.formatted(tables.qualified("trigger_repairs")))) {
+        if (Sql.isTrue(connection, IS_TRIGGER_BROKEN.formatted(tables.qualified("trigger_repairs")))) {
             return List.of("The schema in %s cannot free the keys of deleted commands. Run tailrace db migrate first."
                     .formatted(source.database()));
         }
@@ -62,12 +55,9 @@ final class Prerequisites {
                     "This role fires no triggers in %s, so keys would stay blocked. Reset session_replication_role."
                             .formatted(source.database()));
         }
-        List<String> privileges = new ArrayList<>(List.of("DELETE", "UPDATE", "DELETE", "INSERT", "UPDATE"));
-        List<String> on = new ArrayList<>(List.of(tables.qualified(tables.outbox()), commands, commands, inbox, inbox));
-        if (EventMarks.hasTable(connection, tables)) {
-            privileges.addAll(List.of("INSERT", "UPDATE"));
-            on.addAll(Collections.nCopies(2, tables.qualified(TableNames.ERASED_EVENT)));
-        }
+        String marks = tables.qualified(TableNames.ERASED_EVENT);
+        List<String> privileges = List.of("DELETE", "UPDATE", "DELETE", "INSERT", "UPDATE", "INSERT", "UPDATE");
+        List<String> on = List.of(tables.qualified(tables.outbox()), commands, commands, inbox, inbox, marks, marks);
         List<String> grants = Sql.list(
                 connection,
                 MISSING_GRANTS,

@@ -14,9 +14,7 @@ import io.tailrace.operations.replay.DeadLetterAdmin;
 import io.tailrace.postgres.Sql;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -29,7 +27,7 @@ import java.util.UUID;
 import java.util.function.Predicate;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 
-/** What is left of the target at one time. Reading it changes nothing, and works on a schema that is not migrated. */
+/** What is left of the target at one time. Reading it changes nothing. */
 final class Survey {
 
     private static final String MAY_CALL = "SELECT has_function_privilege(to_regproc(?)::oid, 'EXECUTE') IS TRUE";
@@ -55,15 +53,12 @@ final class Survey {
     /** The names of the schedules that insert commands of the target. */
     final List<String> schedules = new ArrayList<>();
 
-    /** The databases whose schema has no table of erased events. */
-    final List<String> unmigrated = new ArrayList<>();
-
     private final TailraceConfig config;
     private final ErasureTarget target;
     private final KnownEvents events;
     private final Predicate<UUID> slice;
     private final Progress progress;
-    private final List<Instant> erasedAt = new ArrayList<>();
+    private boolean hasErased;
 
     /** The dead rows, as {@link #identity} writes them. */
     private final Set<String> deadRows = new HashSet<>();
@@ -131,9 +126,9 @@ final class Survey {
         return counts;
     }
 
-    /** When the oldest inbox row of the target's events was erased. */
-    Optional<Instant> firstErased() {
-        return erasedAt.stream().min(Comparator.naturalOrder());
+    /** Whether an inbox row of the target's events has been erased. */
+    boolean hasErased() {
+        return hasErased;
     }
 
     /** The number of the target's events whose inbox rows must stay, because they share their id. */
@@ -184,7 +179,7 @@ final class Survey {
             InboxRows inbox = new InboxRows(tables, source.ceSource(), subscription);
             InboxRows.Found found = inbox.find(connection, own, progress);
             channels.add(new ChannelErasure(inbox, found.rows(), progress));
-            found.firstErased().ifPresent(erasedAt::add);
+            hasErased |= found.hasErased();
         }
 
         for (ChannelErasure channel : channels) {
@@ -204,12 +199,7 @@ final class Survey {
     }
 
     private EventMarks readMarks(Connection connection, TailraceConfig source, List<Event> own) throws SQLException {
-        TableNames tables = source.source().tables();
-        boolean hasTable = EventMarks.hasTable(connection, tables);
-        if (!hasTable) {
-            unmigrated.add(source.source().database());
-        }
-        EventMarks marks = EventMarks.find(connection, tables, hasTable ? own : List.of());
+        EventMarks marks = EventMarks.find(connection, source.source().tables(), own);
         marks.unmarked().forEach(event -> tenants.add(event.tenant()));
         return marks;
     }

@@ -53,7 +53,7 @@ public final class InboundSeek {
      * @param kept what was received, and lies before the new position
      * @param taken what is read although it may take effect twice
      * @param withheld what lies between the target and a limit
-     * @param isBeginningKnown false if an earlier release began the partition, so that all offsets count as received
+     * @param isBeginningKnown false if the position has no stored beginning, so that all offsets count as received
      * @param copiesUntil present if the topic has a new id; {@code repeated} then counts the offsets before this time
      */
     public record Move(
@@ -158,8 +158,8 @@ public final class InboundSeek {
     }
 
     /**
-     * @throws StartRefused if the schema is not migrated, a group cannot be taken over exactly, or a new topic may hold
-     *     copies that would take effect again
+     * @throws StartRefused if a group cannot be taken over exactly, or a new topic may hold copies that
+     *     would take effect again
      * @throws OperationFailedException if a topic is unknown or missing, or the database fails
      */
     public List<Move> run(Request request) {
@@ -170,9 +170,6 @@ public final class InboundSeek {
         return new OperatorDatabase(config.source()).call("setting the positions", connection -> {
             connection.setAutoCommit(false);
             StoredPositions positions = new StoredPositions(connection, config);
-            if (!positions.exist()) {
-                throw new StartRefused("The schema has no table for received topics. First run: tailrace db migrate");
-            }
             if (!request.dryRun()) {
                 positions.lock();
             }
@@ -206,11 +203,9 @@ public final class InboundSeek {
     private Optional<Predecessor> predecessor(String topic, String presentId) {
         return new OperatorDatabase(config.source()).call("reading the positions", connection -> {
             StoredPositions positions = new StoredPositions(connection, config);
-            List<Position> former = positions.exist()
-                    ? positions.read(topic).stream()
-                            .filter(each -> !each.topicId().equals(presentId))
-                            .toList()
-                    : List.of();
+            List<Position> former = positions.read(topic).stream()
+                    .filter(each -> !each.topicId().equals(presentId))
+                    .toList();
             boolean usesIds = !inbound.eventId().equals(Optional.of(InboundConfig.BY_POSITION));
             return Predecessor.read(
                     connection,

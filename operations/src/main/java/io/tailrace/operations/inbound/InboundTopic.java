@@ -37,7 +37,6 @@ public record InboundTopic(
         BEHIND("behind"),
         /** The receiver has stored why it waits. */
         WAITING("waiting"),
-        NO_TABLE("waiting"),
         NO_TOPIC("waiting"),
         /** No receiver has stored a position. */
         NOT_BEGUN("waiting"),

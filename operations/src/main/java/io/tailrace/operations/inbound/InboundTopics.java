@@ -54,12 +54,10 @@ public final class InboundTopics {
                 TopicScanner.forPeeking(ClientSettings.withShortTimeouts(config.kafka(), READ_TIMEOUT))) {
             for (InboundConfig inbound : InboundConfig.of(config)) {
                 for (String name : inbound.topics()) {
-                    List<Position> stored = positions.get(name);
-                    Found found = stored == null
-                            ? new Found(Condition.NO_TABLE)
-                            : refusal(stored)
-                                    .map(Found::new)
-                                    .orElseGet(() -> inKafka(admin, scanner, name, stored, maxAge, clock));
+                    List<Position> stored = positions.getOrDefault(name, List.of());
+                    Found found = refusal(stored)
+                            .map(Found::new)
+                            .orElseGet(() -> inKafka(admin, scanner, name, stored, maxAge, clock));
                     RecordCounts lastDay = counts.getOrDefault(name, RecordCounts.NONE);
                     topics.add(new InboundTopic(
                             config.source().name(),
@@ -89,7 +87,7 @@ public final class InboundTopics {
         }
     }
 
-    /** Has an entry for each configured topic, or none if the table is missing. */
+    /** Has an entry for each configured topic. */
     private Map<String, List<Position>> readPositions() {
         List<String> names = topicNames();
         if (names.isEmpty()) {
@@ -98,10 +96,8 @@ public final class InboundTopics {
         return database.call("reading the positions of the received topics", connection -> {
             StoredPositions positions = new StoredPositions(connection, config);
             Map<String, List<Position>> all = new TreeMap<>();
-            if (positions.exist()) {
-                for (String name : names) {
-                    all.put(name, positions.read(name));
-                }
+            for (String name : names) {
+                all.put(name, positions.read(name));
             }
             return all;
         });

@@ -42,8 +42,8 @@ record Predecessor(Instant receivedUntil, Instant unprotectedUntil, Instant last
             "SELECT id::text, headers::text FROM %s WHERE id = ANY (ARRAY(SELECT event_id " + STORED
                     + " ORDER BY received_at DESC LIMIT 1000))";
 
-    /** The table {@code inbound_record} is not migrated yet, is not granted, or is too large to be read in time. */
-    private static final List<String> UNREADABLE = List.of("42P01", "42501", "57014");
+    /** The table {@code inbound_record} is not granted, or is too large to be read in time. */
+    private static final List<String> UNREADABLE = List.of("42501", "57014");
 
     /**
      * Returns empty if nothing was received at these positions.

@@ -14,12 +14,9 @@ import org.apache.kafka.common.TopicPartition;
 final class StoredPositions {
 
     private static final String SELECT = """
-            SELECT partition, topic_id, next_offset, added, refusal, waiting, %s, updated_at FROM %s WHERE topic = ? ORDER BY partition""";
-
-    private static final String BEGINNING = "start_offset, earlier_ranges, history_end, created_at";
-
-    /** The defaults of those columns, for a schema that lacks them. */
-    private static final String UNKNOWN_BEGINNING = "0::bigint, '{}'::bigint[], 0::bigint, NULL::timestamptz";
+            SELECT partition, topic_id, next_offset, added, refusal, waiting, start_offset, earlier_ranges, history_end, created_at,
+                   updated_at
+            FROM %s WHERE topic = ? ORDER BY partition""";
 
     private static final String WRITE_BEGINNING = """
             UPDATE %s SET start_offset = next_offset, earlier_ranges = ?, history_end = ?,
@@ -56,25 +53,18 @@ final class StoredPositions {
     private final Connection connection;
     private final String table;
     private final String starts;
-    private final boolean storesBeginnings;
 
     /** @param config restricted to one source */
-    StoredPositions(Connection connection, TailraceConfig config) throws SQLException {
+    StoredPositions(Connection connection, TailraceConfig config) {
         this.connection = connection;
         this.table = config.source().tables().qualified("inbound_position");
         this.starts = config.source().tables().qualified("inbound_start");
-        this.storesBeginnings = Sql.isTrue(connection, "SELECT to_regclass(?) IS NOT NULL", starts);
-    }
-
-    /** False on a schema that has not been migrated. */
-    boolean exist() throws SQLException {
-        return Sql.isTrue(connection, "SELECT to_regclass(?) IS NOT NULL", table);
     }
 
     List<Position> read(String topic) throws SQLException {
         return Sql.list(
                 connection,
-                SELECT.formatted(storesBeginnings ? BEGINNING : UNKNOWN_BEGINNING, table),
+                SELECT.formatted(table),
                 row -> new Position(
                         row.getInt(1),
                         row.getString(2),
@@ -93,8 +83,7 @@ final class StoredPositions {
 
     /** Whether an executor is known to have run with the topic. */
     boolean isStarted(String topic) throws SQLException {
-        return storesBeginnings
-                && Sql.isTrue(connection, "SELECT EXISTS (SELECT FROM %s WHERE topic = ?)".formatted(starts), topic);
+        return Sql.isTrue(connection, "SELECT EXISTS (SELECT FROM %s WHERE topic = ?)".formatted(starts), topic);
     }
 
     /** Waits for a batch that is being stored. Locks on rows could deadlock with it, because it takes them in any order. */
@@ -121,18 +110,16 @@ final class StoredPositions {
      * @param former empty if the partition had no position, or only one of a former topic
      */
     void writeBeginning(TopicPartition partition, Optional<Position> former, long historyEnd) throws SQLException {
-        if (storesBeginnings) {
-            List<Long> bounds =
-                    former.map(Position::received).orElse(OffsetRanges.NONE).bounds();
-            Sql.run(
-                    connection,
-                    WRITE_BEGINNING.formatted(table),
-                    Sql.array(connection, "int8", bounds, bound -> bound),
-                    historyEnd,
-                    former.isEmpty(),
-                    partition.topic(),
-                    partition.partition());
-        }
+        List<Long> bounds =
+                former.map(Position::received).orElse(OffsetRanges.NONE).bounds();
+        Sql.run(
+                connection,
+                WRITE_BEGINNING.formatted(table),
+                Sql.array(connection, "int8", bounds, bound -> bound),
+                historyEnd,
+                former.isEmpty(),
+                partition.topic(),
+                partition.partition());
     }
 
     /** Removes the partitions that only a former topic of this name had. */

@@ -178,7 +178,7 @@ public record KafkaProgress(
                         String position = Bytes.of(record.value()).utf8();
                         positions.put(source, position);
                         OptionalLong time = PositionJson.findReadUpToMs(position);
-                        // A first position and one of release 0.1.0 have no commit time.
+                        // A first position has no commit time, and a stored one may lack it.
                         ages.put(source, age(time.orElse(record.timestamp())));
                     }
                 });

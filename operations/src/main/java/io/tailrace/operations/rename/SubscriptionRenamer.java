@@ -118,7 +118,7 @@ public final class SubscriptionRenamer {
         });
         SubscriptionCleaner cleaner = new SubscriptionCleaner(config, from);
         try (Admin admin = KafkaClients.admin(config.kafka())) {
-            config.eachSource().forEach(one -> requireStoppedAndMigrated(one, admin));
+            config.eachSource().forEach(one -> requireStoppedAndPermitted(one, admin));
             if (noted.isEmpty()) {
                 requireOnlyTheOldName(admin);
                 requireRowsOfWaitingEvents();
@@ -152,7 +152,7 @@ public final class SubscriptionRenamer {
                                 connection -> new SubscriptionRows(connection, source.tables(), from).hasStart()));
     }
 
-    private void requireStoppedAndMigrated(TailraceConfig one, Admin admin) {
+    private void requireStoppedAndPermitted(TailraceConfig one, Admin admin) {
         String group = new SubscriptionRecords(one, from).group();
         if (!AdminCalls.isKnownToBeIdle(admin, group)) {
             throw new StartRefused(
@@ -166,8 +166,8 @@ public final class SubscriptionRenamer {
                         connection -> new SubscriptionStartTable(
                                         connection, one.source().tables())
                                 .isUsable())) {
-            throw new StartRefused("the table subscription_start is missing, or this role may not write it:"
-                    + " run tailrace db migrate, and grant what tailrace config print grants lists");
+            throw new StartRefused(
+                    "this role may not write the table subscription_start: grant what tailrace config print grants lists");
         }
     }
 

@@ -64,8 +64,7 @@ public final class ScheduleAdmin {
 
     /**
      * Returns the schedules that are invalid, have been due for over a minute without an earlier command to wait for,
-     * or were taken into the future by a wrong clock. Returns none if the schema has no schedules yet, or the role may
-     * not list them.
+     * or were taken into the future by a wrong clock. Returns none if the role may not list them.
      */
     public List<ScheduleInfo> stalled() {
         String mayList = "SELECT has_function_privilege(to_regprocedure(?), 'EXECUTE')"

@@ -78,9 +78,6 @@ public final class InboundConcerns {
             case WAITING ->
                 Optional.of(Concern.of(
                         Kind.PART_WAITING, subject + " waits to be received", SafeText.singleLine(topic.waitsFor())));
-            case NO_TABLE ->
-                Optional.of(Concern.of(Kind.PART_WAITING, stopped, "The schema has no table for its position.")
-                        .run("tailrace db migrate"));
             case NO_TOPIC ->
                 Optional.of(Concern.of(
                         Kind.PART_WAITING,

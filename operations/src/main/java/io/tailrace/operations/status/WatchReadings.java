@@ -86,7 +86,7 @@ final class WatchReadings implements StallReadings, AutoCloseable {
         try {
             return Reading.of(Sessions.of(source, SessionPurpose.CONSOLE)
                     .named("tailrace watch")
-                    .open());
+                    .openMigrated());
         } catch (SQLException e) {
             LOG.debug("Cannot connect for the check of progress", e);
             return Reading.failed(String.valueOf(e.getMessage()));

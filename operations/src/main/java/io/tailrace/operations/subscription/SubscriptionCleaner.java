@@ -45,7 +45,7 @@ public final class SubscriptionCleaner {
             UPDATE ${inbox} SET status = 'CANCELLED', completed_at = clock_timestamp(), hold = NULL, halts = false
             WHERE ctid = ANY (ARRAY(SELECT ctid FROM ${inbox} WHERE ${is_open} LIMIT 10000))""";
 
-    /** A schema or a role from before the limits must keep working. */
+    /** A role that lacks the functions of limits must keep working. */
     private static final String MAY_CALL = "SELECT has_function_privilege(to_regprocedure(?)::oid, 'EXECUTE') IS TRUE";
 
     private final TailraceConfig config;

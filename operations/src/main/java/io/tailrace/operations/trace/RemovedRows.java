@@ -28,7 +28,7 @@ final class RemovedRows {
 
     private RemovedRows() {}
 
-    /** False if the schema keeps no such traces, or the role may not read them. */
+    /** False if the role may not read the traces. */
     static boolean contain(Connection connection, TableNames tables, UUID id, RowFacts row) throws SQLException {
         if (row.kind.equals(Topics.COMMANDS)) {
             String traces = tables.qualified("find_deleted");

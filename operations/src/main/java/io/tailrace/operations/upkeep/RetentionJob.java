@@ -256,7 +256,7 @@ final class RetentionJob {
         for (RowPurger notes : List.of(RowPurger.ofInboundRecords(tables), RowPurger.ofCorrections(tables))) {
             step("purge " + notes.table(), () -> {
                 if (Sql.isTrue(
-                        connection, "SELECT pg_relation_size(to_regclass(?)) > 0", tables.qualified(notes.table()))) {
+                        connection, "SELECT pg_relation_size(?::regclass) > 0", tables.qualified(notes.table()))) {
                     purge(connection, notes, retention.inbox(), horizon, Set.of());
                 }
             });

@@ -123,7 +123,7 @@ public final class RowPurger {
     }
 
     /**
-     * Purges events by insert time. Rows of release 0.1.0 have only {@code occurred_at}. Keeps events that are pending
+     * Purges events by insert time. A row without a stored one has only {@code occurred_at}. Keeps events that are pending
      * or dead in any subscription, because their handler may need the payload.
      */
     public static RowPurger ofEvents(TableNames names) {
@@ -206,7 +206,7 @@ public final class RowPurger {
         });
     }
 
-    /** Deletes the runs of rows that are gone. An older schema has no such table. */
+    /** Deletes the runs of rows that are gone, if the role may. */
     static void deleteRuns(Connection connection, TableNames names, TableScanner scanner) throws SQLException {
         String log = names.qualified(TableNames.RUN_LOG);
         if (Sql.isTrue(connection, MAY_DELETE, log)) {

@@ -277,16 +277,9 @@ public final class Upkeep implements Part {
                     "Upkeep job failed and will be retried: source={} job={} {}",
                     source,
                     job.text(),
-                    describe(error) + KafkaErrors.advice(error));
+                    error + KafkaErrors.advice(error));
         }
         return retryDelay(delay, error);
-    }
-
-    /** An undefined column (42703) or table (42P01) means that the schema is older than this release. */
-    static String describe(Throwable error) {
-        boolean isOldSchema = error instanceof SQLException sql
-                && ("42703".equals(sql.getSQLState()) || "42P01".equals(sql.getSQLState()));
-        return isOldSchema ? "the schema is too old, run tailrace db migrate: " + error : error.toString();
     }
 
     /**

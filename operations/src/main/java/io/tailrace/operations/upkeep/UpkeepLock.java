@@ -37,7 +37,7 @@ final class UpkeepLock implements AutoCloseable {
             return Optional.ofNullable(session);
         }
         close();
-        Connection connection = Sessions.of(source, SessionPurpose.UPKEEP).open();
+        Connection connection = Sessions.of(source, SessionPurpose.UPKEEP).openMigrated();
         try {
             if (tryLock(connection)) {
                 session = connection;

@@ -24,7 +24,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.UUID;
 import java.util.function.Consumer;
@@ -47,12 +46,6 @@ final class Tables {
     /** An id below this time or far in the future is not ordered by time. Random ids are nearly all outside. */
     private static final long FIRST_ID_MILLIS =
             Instant.parse("2020-01-01T00:00:00Z").toEpochMilli();
-
-    /** The command table of an older installation has only a hash index, until {@code db migrate --lean-tables}. */
-    private static final String HAS_ORDERED_INDEX = """
-            SELECT FROM pg_index i JOIN pg_attribute a ON a.attrelid = i.indrelid AND a.attnum = i.indkey[0]
-             WHERE i.indrelid = ?::regclass AND a.attname = 'id' AND i.indisvalid AND i.indpred IS NULL
-               AND pg_index_column_has_property(i.indexrelid, 1, 'orderable')""";
 
     private static final String SETTINGS =
             "SELECT set_config('row_security', 'off', true), set_config('max_parallel_workers_per_gather', '0', true), "
@@ -102,8 +95,8 @@ final class Tables {
 
     private static final String NEVER_DUE = "greatest(r.run_at, r.not_before) = 'infinity' THEN 'NEVER_DUE'";
 
-    /** A rerun reopens rows some time before it sends them. The schema of release 0.1.0 lacks the column. */
-    private static final String REOPENED = "to_jsonb(r) ->> 'rerun' IS NOT NULL THEN 'RERUN'";
+    /** A rerun reopens rows some time before it sends them.  */
+    private static final String REOPENED = "r.rerun IS NOT NULL THEN 'RERUN'";
 
     private final Connection connection;
     private final TailraceConfig config;
@@ -139,7 +132,7 @@ final class Tables {
         Sql.RowMapper<Fact> mapper = row -> toFact(row, channel, round);
         UUID first = idAt(round.readFrom());
         long end = Math.min(round.until(), now) + ID_MARGIN_MILLIS;
-        // A row of release 0.1.0 can be dated in the future.
+        // A row without a stored insert time can be dated in the future.
         Consumer<Fact> inWindow = row -> {
             if (round.contains(row.time()) && row.time() < now + ID_MARGIN_MILLIS) {
                 reader.accept(row);
@@ -147,12 +140,6 @@ final class Tables {
         };
         String recent = select + (isOutbox ? inserted() : "r.created_at") + " >= to_timestamp(?)";
         double since = round.since() / 1000.0;
-        if (!isOrdered(table)) {
-            return scan(
-                    table,
-                    scanBytes,
-                    range -> query(recent + range, mapper, since).forEach(inWindow));
-        }
         String page =
                 select + "r.id > ? AND r.id <= ? ORDER BY r.id FETCH FIRST " + ROWS_PER_STATEMENT + " ROWS WITH TIES";
         List<Fact> rows;
@@ -191,11 +178,6 @@ final class Tables {
         return size(outbox).bytes() > bytes;
     }
 
-    private boolean isOrdered(String table) throws SQLException {
-        return table.equals(outbox)
-                || !query(HAS_ORDERED_INDEX, row -> true, table).isEmpty();
-    }
-
     private boolean hasOtherIds(String table, long now) throws SQLException {
         String sql =
                 "SELECT min_id < ? OR max_id > ? FROM (SELECT id FROM %1$s ORDER BY id LIMIT 1) a (min_id), (SELECT id FROM %1$s ORDER BY id DESC LIMIT 1) b (max_id)"
@@ -208,12 +190,9 @@ final class Tables {
     long startOfNewest(long rows, long from, long now) throws SQLException {
         long start = from;
         for (String table : List.of(outbox, commands)) {
-            if (isOrdered(table)) {
-                String sql =
-                        "SELECT id FROM %s WHERE id > ? AND id < ? ORDER BY id DESC OFFSET ? LIMIT 1".formatted(table);
-                for (UUID id : query(sql, row -> row.getObject(1, UUID.class), idAt(start), idAt(now + 1), rows)) {
-                    start = (id.getMostSignificantBits() >>> 16) + 1;
-                }
+            String sql = "SELECT id FROM %s WHERE id > ? AND id < ? ORDER BY id DESC OFFSET ? LIMIT 1".formatted(table);
+            for (UUID id : query(sql, row -> row.getObject(1, UUID.class), idAt(start), idAt(now + 1), rows)) {
+                start = (id.getMostSignificantBits() >>> 16) + 1;
             }
         }
         return start;
@@ -298,7 +277,7 @@ final class Tables {
     List<String> refusedTopics() throws SQLException {
         String table = config.source().tables().qualified("inbound_position");
         List<InboundConfig> inbounds = InboundConfig.of(config);
-        if (inbounds.isEmpty() || !exists(table)) {
+        if (inbounds.isEmpty()) {
             return List.of();
         }
         String sql = "SELECT DISTINCT topic FROM " + table + " WHERE refusal IS NOT NULL ORDER BY 1";
@@ -341,10 +320,8 @@ final class Tables {
         return start == 0;
     }
 
-    private String selectEvents() throws SQLException {
-        String isDated = insertTimes()
-                .map(view -> IS_DATED.formatted(view.replace("'", "''")))
-                .orElse("false");
+    private String selectEvents() {
+        String isDated = IS_DATED.formatted(insertTimes().replace("'", "''"));
         return ROWS.formatted("r.event_name", "r.event_version", inserted(), isDated, "false", outbox);
     }
 
@@ -353,19 +330,12 @@ final class Tables {
     }
 
     /** Returns the expression for the insert time of the outbox row {@code r}. */
-    String inserted() throws SQLException {
-        return insertTimes().map(INSERTED::formatted).orElse("r.occurred_at");
+    String inserted() {
+        return INSERTED.formatted(insertTimes());
     }
 
-    /** The schema of release 0.1.0 has no insert times. */
-    private Optional<String> insertTimes() throws SQLException {
-        String view = config.source().tables().qualified("event_insert_time");
-        return exists(view) ? Optional.of(view) : Optional.empty();
-    }
-
-    private boolean exists(String relation) throws SQLException {
-        return query("SELECT to_regclass(?) IS NOT NULL", row -> row.getBoolean(1), relation)
-                .get(0);
+    private String insertTimes() {
+        return config.source().tables().qualified("event_insert_time");
     }
 
     private static Fact toFact(ResultSet row, String channel, VerifyRound round) throws SQLException {
@@ -378,7 +348,7 @@ final class Tables {
         boolean isDated = row.getBoolean(6);
         long idMillis = id.getMostSignificantBits() >>> 16;
         boolean isOrdered = id.version() == 7 && idMillis >= FIRST_ID_MILLIS;
-        // The occurred_at of a row of release 0.1.0 can lie long after its insert, which its id then tells.
+        // The occurred_at of a row without a stored insert time can lie long after its insert, which its id then tells.
         long time = !isDated && isOrdered ? Math.min(idMillis, micros / 1000) : micros / 1000;
         return new Fact(
                 id,

@@ -246,7 +246,7 @@ public final class Verifier {
             if (!tables.readInserted(Topics.COMMANDS, round, clock.millis(), request.scanBytes(), round::add)) {
                 tally.missesCommands();
                 tally.remark(
-                        "only the last %d MiB of the command table were searched for commands that the engine did not capture, because it has ids that are not ordered by time, or lacks the index of db migrate --lean-tables. Upkeep dispatches any others once they are 15 minutes overdue; --scan finds them now"
+                        "only the last %d MiB of the command table were searched for commands that the engine did not capture, because it has ids that are not ordered by time. Upkeep dispatches any others once they are 15 minutes overdue; --scan finds them now"
                                 .formatted(request.scanBytes() >> 20));
             }
             if (takesUnfinished) {

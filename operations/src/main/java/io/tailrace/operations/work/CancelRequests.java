@@ -9,13 +9,11 @@ import java.util.Collection;
 import java.util.Set;
 import java.util.UUID;
 
-/** Stores and reads the cancellations of running commands, in the caller's transaction. Also works on a schema without them. */
+/** Stores and reads the cancellations of running commands, in the caller's transaction.  */
 public final class CancelRequests {
 
     /** Follows the state of a command that has a request. */
     public static final String NOTE = "cancellation requested, will not be retried";
-
-    private static final String EXISTS = "SELECT to_regprocedure(?) IS NOT NULL";
 
     private static final String MAY_CALL =
             "SELECT coalesce(has_function_privilege(to_regprocedure(?)::oid, 'EXECUTE'), false)";
@@ -24,9 +22,7 @@ public final class CancelRequests {
 
     /** Cancels a pending command. If it is running, it is not retried. */
     public static Cancellation request(Connection connection, TableNames tables, UUID id) throws SQLException {
-        String function = tables.qualified("request_cancel");
-        boolean isMigrated = Sql.isTrue(connection, EXISTS, function + "(uuid)");
-        String result = RowActions.call(connection, isMigrated ? function : tables.qualified("cancel_command"), id);
+        String result = RowActions.call(connection, tables.qualified("request_cancel"), id);
         return result.equals("REQUESTED")
                 ? new Cancellation(ActionResult.RUNNING, true)
                 : new Cancellation(ActionResult.valueOf(result), false);

@@ -50,7 +50,7 @@ public final class LimitView {
         this.commandBindings = commandBindings;
     }
 
-    /** Finds no limits if the schema lacks their functions, or the role may not call them. */
+    /** Finds no limits if the role may not call their functions. */
     public static LimitView read(Connection connection, TableNames tables) throws SQLException {
         String all = tables.qualified("list_limits") + "()";
         String binding = tables.qualified("binding_limits") + "()";

@@ -1,7 +1,6 @@
 package io.tailrace.operations.schedule;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tailrace.contract.schedule.Schedule;
 import io.tailrace.operations.TableFixture;
@@ -58,10 +57,6 @@ class ScheduleAdminTest {
             assertThat(info.problem()).isPresent();
             assertThat(info.nextAt()).isEmpty();
         });
-
-        stack.execute("DROP FUNCTION tailrace.list_schedules");
-        assertThatThrownBy(() -> admin.list(1)).hasMessageContaining("tailrace db migrate");
-        assertThat(admin.stalled()).isEmpty();
     }
 
     @Test

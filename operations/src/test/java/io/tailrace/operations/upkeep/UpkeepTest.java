@@ -28,13 +28,6 @@ class UpkeepTest {
     }
 
     @Test
-    void missingColumnOrTableSuggestsMigration() {
-        assertThat(Upkeep.describe(new SQLException("no column", "42703"))).contains("tailrace db migrate");
-        assertThat(Upkeep.describe(new SQLException("no table", "42P01"))).contains("tailrace db migrate");
-        assertThat(Upkeep.describe(new SQLException("disk full", "53100"))).doesNotContain("migrate");
-    }
-
-    @Test
     void pausesOfVerificationFitTheIntervalAndEndBeforeItsRowsArePurged() {
         Duration week = Duration.ofDays(7);
 

@@ -238,7 +238,7 @@ public final class ChannelTopicMonitor {
             if (wrongSettings.containsKey(topic)) {
                 causes.add(wrongSettings.get(topic));
             } else if (status.state() == State.MISSING) {
-                // Executors up to release 0.2.0 do not create the dead letter topic.
+                // An existing subscription may never have had a dead letter topic.
                 boolean isOurs = isConfigured || !hasExisted(topic);
                 if (!isOurs || !create(spec)) {
                     causes.add(describeMissing(spec, isConfigured ? "" : topics.retry(name)));

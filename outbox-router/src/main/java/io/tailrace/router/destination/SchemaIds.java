@@ -367,7 +367,7 @@ public final class SchemaIds implements SchemaLookup {
                 .findFirst();
     }
 
-    /** An id of version 0.4 has no verdict, and counts until a later router has had an answer for its schema. */
+    /** An id that was stored without a verdict counts until a router has had an answer for its schema. */
     private boolean wasJudged(Entry entry, int id) {
         return source.store().get(judgedKey(entry)).isEmpty()
                 || source.store().get(verdictKey(entry)).equals(Optional.of(Integer.toString(id)));
@@ -385,7 +385,7 @@ public final class SchemaIds implements SchemaLookup {
         source.store().put(judgedKey(entry), "true");
     }
 
-    /** Routers of version 0.4 read this key, and expect only the id in it. */
+    /** Existing records with this key hold only the id, so the verdict has its own key. */
     private String storeKey(Entry entry) {
         return "subject %s %s %s".formatted(source.url(), entry.subject, entry.contract.fingerprint());
     }

@@ -106,7 +106,7 @@ public final class RouterStateDirectory {
     /**
      * Deletes the stores if they were written before Kafka lost its data, or for another cluster. Kafka Streams would
      * keep them beside an empty changelog, and deliver their rows a second time. The id of the operations topic
-     * identifies the data, because a rebuilt cluster may reuse its cluster id. Stores of release 0.1.0 record none.
+     * identifies the data, because a rebuilt cluster may reuse its cluster id. The oldest stores record none.
      *
      * @param deleteStores runs before the new id is recorded, so that a crash repeats it
      */

@@ -36,8 +36,11 @@ class RouterGroupMembershipTest {
         String topic = stack.createTopic("any", 2);
         try (Admin admin = stack.admin()) {
             join(config, topic, RouterGroupMembership.instanceIdPrefix(config) + "-1");
-            assertThat(RouterGroup.obstacleToReceiving(admin, config.namespace()))
-                    .isEmpty();
+            assertThat(RouterGroup.members(admin, config.namespace()))
+                    .as("receivers of 0.7 wait for this suffix")
+                    .singleElement()
+                    .asString()
+                    .endsWith("_inbound-1");
             RouterGroupMembership membership = new RouterGroupMembership(admin, config);
             membership.checkCoordinator();
             assertThat(members(admin, config)).containsExactly(RouterGroupMembership.instanceIdPrefix(config) + "-1");
@@ -47,10 +50,6 @@ class RouterGroupMembershipTest {
             assertThat(members(admin, config)).hasSize(1);
             membership.removeMember(stack.namespace() + ".router-some-id-StreamThread-1");
             assertThat(members(admin, config)).isEmpty();
-
-            join(config, topic, stack.namespace() + ".router.old-1");
-            assertThat(RouterGroup.obstacleToReceiving(admin, config.namespace()))
-                    .hasValueSatisfying(text -> assertThat(text).contains(".router.old-1 is too old"));
         }
     }
 

@@ -215,7 +215,7 @@ public final class CommandsVerbs extends Verb.Group {
             results.add(cancellation);
             Optional<String> explanation = dryRun && cancellation.isRemembered()
                     ? Optional.of("is running. Without --dry-run, it would not be retried")
-                    : cancellation.explanation(channel);
+                    : cancellation.explanation();
             String row = channel.equals(Topics.COMMANDS) ? "Command" : "Event";
             explanation.ifPresent(text -> explanations.add("%s %s %s.".formatted(row, id, text)));
             return cancellation.result();

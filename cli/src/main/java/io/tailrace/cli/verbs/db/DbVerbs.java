@@ -91,8 +91,8 @@ public final class DbVerbs extends Verb.Group {
                 throw new UsageError("--adopt-copy is not needed with --only, which gives the database no owner");
             }
             TailraceConfig loadedConfig = adoptCopy
-                    ? config.readAndProbe(ServerProbe.POSTGRES, ServerProbe.KAFKA)
-                    : config.readAndProbe(ServerProbe.POSTGRES);
+                    ? config.readAndProbe(ServerProbe.POSTGRES_LOGIN, ServerProbe.KAFKA)
+                    : config.readAndProbe(ServerProbe.POSTGRES_LOGIN);
             PrintWriter out = out();
             int exitCode = ExitCodes.OK;
             for (TailraceConfig singleSource : loadedConfig.eachSource()) {
@@ -247,7 +247,7 @@ public final class DbVerbs extends Verb.Group {
 
         @Override
         public Integer call() throws SQLException {
-            TailraceConfig loadedConfig = config.readAndProbe(ServerProbe.POSTGRES);
+            TailraceConfig loadedConfig = config.readAndProbe(ServerProbe.POSTGRES_LOGIN);
             List<Difference> differences;
             List<String> movedTables = List.of();
             try (Connection connection =

@@ -50,7 +50,7 @@ public final class EngineVerbs extends Verb.Group {
 
         @Override
         public Integer call() throws SQLException {
-            TailraceConfig loadedConfig = config.readAndProbe(ServerProbe.POSTGRES, ServerProbe.KAFKA);
+            TailraceConfig loadedConfig = config.readAndProbe(ServerProbe.POSTGRES_LOGIN, ServerProbe.KAFKA);
             List<String> refusals =
                     new ArrayList<>(new EngineOperations(TopicDefaults.fitted(loadedConfig)).refusals());
             refusals.addAll(MovedTableVerbs.problems(loadedConfig.source()));
@@ -139,7 +139,7 @@ public final class EngineVerbs extends Verb.Group {
 
         @Override
         public Integer call() throws SQLException {
-            TailraceConfig loadedConfig = config.readAndProbe(ServerProbe.POSTGRES, ServerProbe.KAFKA);
+            TailraceConfig loadedConfig = config.readAndProbe(ServerProbe.POSTGRES_LOGIN, ServerProbe.KAFKA);
             Optional<Instant> from = Optional.ofNullable(since);
             RecoveryRequest request = new RecoveryRequest(
                     mode.fromTable ? RecoveryRequest.RecoveryMode.FROM_TABLE : RecoveryRequest.RecoveryMode.ACCEPT_GAP,

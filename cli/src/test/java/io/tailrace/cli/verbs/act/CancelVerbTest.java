@@ -41,10 +41,6 @@ class CancelVerbTest {
                 VALUES ('%1$s', 'a', '%1$s', now() + interval '1 hour'), ('%2$s', 'a', NULL, NULL)""".formatted(running, waiting));
 
         assertThat(run(1, "commands cancel --dry-run " + running).err()).contains("Without --dry-run");
-        // As on the schema of an earlier release.
-        stack.execute("ALTER FUNCTION tailrace.request_cancel RENAME TO absent");
-        assertThat(run(1, "commands cancel " + running).err()).contains("not remembered", "tailrace db migrate");
-        stack.execute("ALTER FUNCTION tailrace.absent RENAME TO request_cancel");
         assertThat(run(0, "trace " + running).out()).contains("Running").doesNotContain(NOTE);
 
         JsonNode outcomes = JSON.readTree(

@@ -69,12 +69,6 @@ class CountVerbTest {
         String json = run("commands", "count", "--name=partner.call", "-o", "json", config);
         assertThat(JSON.readTree(json).path("limited").toString())
                 .isEqualTo("[{\"limit\":\"partner\",\"description\":\"rate 5/s\",\"count\":1}]");
-
-        stack.execute("DROP FUNCTION tailrace.list_limits(), tailrace.binding_limits()");
-        assertThat(run("commands", "count", config))
-                .as("on a schema without limits")
-                .contains("pending    8")
-                .doesNotContain("limited by");
     }
 
     private static String run(String... arguments) {

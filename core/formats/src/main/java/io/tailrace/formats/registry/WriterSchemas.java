@@ -118,7 +118,7 @@ final class WriterSchemas {
         }
         Known earlier = cached == null ? stored(id, key(id)) : cached;
         if (earlier == null) {
-            // Version 0.4 remembers an id without its topic.
+            // An id may be stored without its topic.
             earlier = stored(id, key(id.withoutSubject()));
         }
         Known fallback = reused.contains(id) ? null : earlier;

@@ -9,7 +9,7 @@ import org.apache.kafka.common.config.ConfigDef;
 /**
  * Defines for each entry of {@code kafka.properties} whether it is passed to the Kafka clients, ignored or refused.
  *
- * <p>Properties that release 0.1.0 overrode are ignored rather than refused, so old configuration files still work.
+ * <p>Properties that Tailrace overrides are ignored rather than refused, so existing configuration files still work.
  * Custom partitioners are refused, because ignoring one would move keys. A test fails when Kafka adds an unclassified
  * property.
  */

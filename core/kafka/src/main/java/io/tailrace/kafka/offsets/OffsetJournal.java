@@ -154,7 +154,7 @@ public final class OffsetJournal {
                     AdminCalls.listOffsets(admin, List.of(journalPartition), OffsetSpec.latest());
             requireAccess(admin);
             if (outputGrew && end.containsValue(from.offset())) {
-                return false; // A router may have run without the journal, as release 0.1.0 does.
+                return false; // A router may have run without the journal.
             }
             Map<TopicPartition, Long> journaled = new HashMap<>();
             scan.read(

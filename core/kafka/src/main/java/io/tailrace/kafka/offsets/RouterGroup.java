@@ -9,47 +9,28 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.common.errors.GroupIdNotFoundException;
 
 /**
- * Tells from the routers' consumer group whether all of them are new enough. One that does not keep received events
- * private would publish them by its routes, and one that does not write the stream would pass the subscriptions by.
- * Stateless.
+ * Tells from the routers' consumer group whether all of them are new enough. One that does not write the stream would
+ * pass the subscriptions by. Stateless.
  *
  * <p>A router says so in its {@code group.instance.id}. Its {@code client.id} would not do: quotas name it, and a static
  * member that takes another's place can be listed with the client id of its predecessor.
  */
 public final class RouterGroup {
 
-    /** Ends a router's instance id, before the number of the thread. No host name has an underscore. */
+    /**
+     * Ends a router's instance id, before the number of the thread. No host name has an underscore. A receiver of release 0.7
+     * waits while a router's id lacks {@code _inbound}.
+     */
     public static final String INSTANCE_SUFFIX = "_stream_inbound";
 
-    private static final Pattern KEEPS_PRIVATE = Pattern.compile(".*_inbound-[0-9]+");
     private static final Pattern WRITES_STREAM = Pattern.compile(".*" + INSTANCE_SUFFIX + "-[0-9]+");
 
     private RouterGroup() {}
 
-    /**
-     * Returns why received events must not be stored now, with the fix; empty if they may.
-     *
-     * @throws org.apache.kafka.common.KafkaException if the group cannot be described
-     */
-    public static Optional<String> obstacleToReceiving(Admin admin, Namespace namespace) {
-        List<String> members = members(admin, namespace);
-        if (members.isEmpty()) {
-            return Optional.of(
-                    "no router is running, so it is unknown whether the routers keep received events private;"
-                            + " start one");
-        }
-        return firstLacking(KEEPS_PRIVATE, members)
-                .map("router %s is too old, and would publish received events; upgrade it"::formatted);
-    }
-
     /** Returns one of the members that writes no stream for the subscriptions. */
     public static Optional<String> firstWithoutStream(List<String> members) {
-        return firstLacking(WRITES_STREAM, members);
-    }
-
-    private static Optional<String> firstLacking(Pattern announcement, List<String> members) {
         return members.stream()
-                .filter(id -> !announcement.matcher(id).matches())
+                .filter(id -> !WRITES_STREAM.matcher(id).matches())
                 .min(String::compareTo);
     }
 

@@ -84,7 +84,7 @@ record FirstStart(Admin admin, TailraceConfig config) {
     }
 
     /**
-     * Whether the topics show that no router has run, although release 0.1.0 stored no count either. The raw topics show
+     * Whether the topics show that no router has run, because a namespace in use may lack a stored count too. The raw topics show
      * nothing, because the engine may have started first.
      */
     boolean isUnused(List<TopicSpec> specs) {

@@ -166,8 +166,8 @@ public final class KeyPartitions {
     }
 
     /**
-     * Kafka's cooperative sticky assignor, ignoring added partitions. Keeps the protocol name, so members of release
-     * 0.1.0 can join.
+     * Kafka's cooperative sticky assignor, ignoring added partitions. Keeps the protocol name, which the
+     * members of the last release use.
      */
     public static final class OriginalCountStickyAssignor extends CooperativeStickyAssignor implements Configurable {
         private Map<String, ?> settings = Map.of();
@@ -183,7 +183,7 @@ public final class KeyPartitions {
         }
     }
 
-    /** Kafka's range assignor, ignoring added partitions. Keeps the protocol name, so members of release 0.1.0 can join. */
+    /** Kafka's range assignor, ignoring added partitions. Keeps the protocol name, as the last release does. */
     public static final class OriginalCountRangeAssignor extends RangeAssignor implements Configurable {
         private Map<String, ?> settings = Map.of();
 

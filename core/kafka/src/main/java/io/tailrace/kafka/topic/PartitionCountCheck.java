@@ -132,7 +132,7 @@ public record PartitionCountCheck(Admin admin, TailraceConfig config) {
     }
 
     /**
-     * Returns the count of the smallest topic, because release 0.1.0 stored none. Empty if that is only the surplus of a
+     * Returns the count of the smallest topic, for a namespace without a stored count. Empty if that is only the surplus of a
      * refused start, or if the user may not describe the topics, as with an engine.
      */
     private Optional<Integer> unstoredCount(int smallest, BooleanSupplier mayLower) {

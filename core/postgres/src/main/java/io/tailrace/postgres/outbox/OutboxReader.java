@@ -139,7 +139,7 @@ public final class OutboxReader {
                         MAY_LACK_MARK.formatted(
                                 table,
                                 names.qualified("event_insert_time"),
-                                ScrubMark.unmarkedUntil(connection, names),
+                                ScrubMark.unmarkedUntil(names),
                                 names.qualified(TableNames.DELIVERY),
                                 ScrubMark.KEEPS_SECRETS),
                         row.id(),

@@ -25,9 +25,9 @@ public final class ScrubMark {
 
     /**
      * An SQL condition on the inbox row {@code d}, under which a null secret of its event is the application's own. Earlier
-     * releases did not scrub an event that a subscription took, but a rerun can reopen any. The first schema has no reruns.
+     * releases did not scrub an event that a subscription took, but a rerun can reopen any.
      */
-    public static final String KEEPS_SECRETS = "d.status IN ('PENDING', 'DEAD') AND to_jsonb(d) ->> 'rerun' IS NULL";
+    public static final String KEEPS_SECRETS = "d.status IN ('PENDING', 'DEAD') AND d.rerun IS NULL";
 
     private ScrubMark() {}
 
@@ -52,11 +52,8 @@ public final class ScrubMark {
     }
 
     /** Returns an SQL expression for the insert time before which a scrubbed row may lack the mark. */
-    public static String unmarkedUntil(Connection connection, TableNames names) throws SQLException {
-        String table = names.qualified("unmarked_scrubs");
-        return Sql.isTrue(connection, "SELECT to_regclass(?) IS NOT NULL", table)
-                ? "(SELECT coalesce(max(until), '-infinity') FROM " + table + ")"
-                : "'infinity'::timestamptz";
+    public static String unmarkedUntil(TableNames names) {
+        return "(SELECT coalesce(max(until), '-infinity') FROM " + names.qualified("unmarked_scrubs") + ")";
     }
 
     /** Returns a query for those of some ids whose outbox rows all have the mark. Its parameter is the array of ids. */

@@ -246,7 +246,7 @@ record CommandChangePage(Backend backend) {
                 request,
                 "commands cancel",
                 result.text(),
-                cancellation.explanation(channel(request)).orElse(outcome(result, "is cancelled")),
+                cancellation.explanation().orElse(outcome(result, "is cancelled")),
                 result == RowActions.ActionResult.OK || cancellation.isRemembered());
     }
 

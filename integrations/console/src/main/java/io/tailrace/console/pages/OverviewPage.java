@@ -189,7 +189,7 @@ public final class OverviewPage {
         Tone tone = switch (topic.condition()) {
             case READING -> Tone.GOOD;
             case FORBIDDEN -> Tone.MUTED;
-            case BEHIND, WAITING, NO_TABLE, NO_TOPIC, NOT_BEGUN -> Tone.WARN;
+            case BEHIND, WAITING, NO_TOPIC, NOT_BEGUN -> Tone.WARN;
             case EXPIRED, RECREATED, COPIED -> Tone.BAD;
         };
         return p(

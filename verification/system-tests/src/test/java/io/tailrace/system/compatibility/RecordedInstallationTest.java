@@ -1,7 +1,6 @@
 package io.tailrace.system.compatibility;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -65,20 +64,11 @@ class RecordedInstallationTest {
     Path directory;
 
     @ParameterizedTest
-    @CsvSource({"installation-0.1.0.zip.gz", "installation-0.2.0.zip.gz"})
-    void everyRowArrivesOnce(String recorded, Stack stack) throws Exception {
-        try (ArchivedInstallation installation = restore(recorded, stack);
-                TestPipeline pipeline = open(installation, false, stack)) {
-            finishEveryRow(installation, pipeline, stack);
-        }
-    }
-
-    @ParameterizedTest
     @CsvSource({"installation-0.1.0.zip.gz, accept", "installation-0.2.0.zip.gz, refuse"})
     void migrationAsksOnceAboutUnsignedMessagesAndNoRowIsLost(String recorded, String answer, Stack stack)
             throws Exception {
         try (ArchivedInstallation installation = restore(recorded, stack);
-                TestPipeline pipeline = open(installation, false, stack)) {
+                TestPipeline pipeline = TestPipeline.unmigrated(stack, installation.settings())) {
             assertThat(pipeline.run("db migrate", 3))
                     .contains("--unsigned-messages " + answer)
                     .doesNotContain("applied");
@@ -103,12 +93,11 @@ class RecordedInstallationTest {
         assertResults(app, installation, pipeline);
     }
 
-    /** Like {@link #everyRowArrivesOnce}, with the features of 0.3.0. */
-    @ParameterizedTest
-    @CsvSource({"installation-0.3.0.zip.gz, true", "installation-0.3.0.zip.gz, false"})
-    void rowsSchedulesLimitsAndHistoryContinue(String recorded, boolean migrated, Stack stack) throws Exception {
-        try (ArchivedInstallation installation = restore(recorded, stack);
-                TestPipeline pipeline = open(installation, migrated, stack)) {
+    /** Like {@link #finishEveryRow}, with the features of 0.3.0. */
+    @Test
+    void rowsSchedulesLimitsAndHistoryContinue(Stack stack) throws Exception {
+        try (ArchivedInstallation installation = restore("installation-0.3.0.zip.gz", stack);
+                TestPipeline pipeline = TestPipeline.migrated(stack, installation.settings())) {
             TestApplication app = TestApplication.attach(stack);
             RecordedFeatures features = new RecordedFeatures(app, pipeline.configure(RecordedFeatures::settings));
             features.setAgeOfSpentPermits(Duration.ZERO);
@@ -121,12 +110,6 @@ class RecordedInstallationTest {
             }
             assertResults(app, installation, pipeline);
             features.awaitInHistory(PAUSED);
-            if (!migrated) {
-                assertThat(pipeline.run("erase --key done", 3)).contains("db migrate");
-                assertThat(pipeline.run("erase --key done --dry-run"))
-                        .containsPattern("Would erase [1-9]")
-                        .contains("db migrate");
-            }
         }
     }
 
@@ -134,7 +117,7 @@ class RecordedInstallationTest {
     @Test
     void contractsReceivedEventsQueuedCommandsAndErasureContinue(Stack stack) throws Exception {
         try (ArchivedInstallation installation = restore("installation-0.4.0.zip.gz", stack);
-                TestPipeline pipeline = open(installation, true, stack)) {
+                TestPipeline pipeline = TestPipeline.migrated(stack, installation.settings())) {
             TestApplication app = TestApplication.attach(stack);
             RecordedErasure erasure = finishAllFeatures(
                     app, pipeline, handlers(PAUSED, MISSING, RecordedFeatures.LIMITED), false, () -> {});
@@ -143,29 +126,11 @@ class RecordedInstallationTest {
         }
     }
 
-    /** The contracts of the recordings from 0.4.0 on mark a secret. */
-    @Test
-    void onlyTheExecutorNeedsTheMigrationToStoreItsSecrets(Stack stack) throws Exception {
-        try (ArchivedInstallation installation = restore("installation-0.4.0.zip.gz", stack);
-                TestPipeline pipeline = open(installation, false, stack)) {
-            pipeline.configure(settings -> settings.secret("events", "sales.*", "pin"))
-                    .start(PipelineStage.ENGINE);
-            assertThatThrownBy(() -> pipeline.start(PipelineStage.EXECUTOR))
-                    .hasMessageContaining("tailrace db migrate");
-
-            pipeline.run(settings -> settings.without("redact"), "db migrate", 0);
-
-            TestApplication app = TestApplication.attach(stack);
-            await().atMost(Duration.ofMinutes(1))
-                    .until(() -> app.queryLong("SELECT count(*) FROM tailrace.secret_path WHERE path = 'pin'") == 1);
-        }
-    }
-
     /** Like {@link #contractsReceivedEventsQueuedCommandsAndErasureContinue}, with the features of 0.5.0. */
     @Test
     void tenantsOutcomesAndChangedInstallationContinue(Stack stack) throws Exception {
         try (ArchivedInstallation installation = restore("installation-0.5.0.zip.gz", stack);
-                TestPipeline pipeline = open(installation, true, stack)) {
+                TestPipeline pipeline = TestPipeline.migrated(stack, installation.settings())) {
             TestApplication app = TestApplication.attach(stack);
             new RecordedTenants(app, pipeline).assertRepeatsFindEachTenantsCommand();
             assertThat(pipeline.configure(RecordedChanges::settingsAfter).run("db migrate --tenant-index"))
@@ -179,7 +144,7 @@ class RecordedInstallationTest {
     @ValueSource(strings = {"installation-0.6.0.zip.gz", "installation-0.7.0.zip.gz"})
     void cancelledEventAndLostRequestFreeTheirKeys(String recorded, Stack stack) throws Exception {
         try (ArchivedInstallation installation = restore(recorded, stack);
-                TestPipeline pipeline = open(installation, true, stack)) {
+                TestPipeline pipeline = TestPipeline.migrated(stack, installation.settings())) {
             TestApplication app = TestApplication.attach(stack);
             RecordedInterventions interventions = new RecordedInterventions(app, pipeline);
             interventions.prepare();
@@ -259,13 +224,6 @@ class RecordedInstallationTest {
         }
         features.awaitInHistory(PAUSED);
         return erasure;
-    }
-
-    /** @param migrated false when the parts are upgraded before the schema */
-    private static TestPipeline open(ArchivedInstallation installation, boolean migrated, Stack stack) {
-        return migrated
-                ? TestPipeline.migrated(stack, installation.settings())
-                : TestPipeline.unmigrated(stack, installation.settings());
     }
 
     /** @param schedules their definitions before the executor started */

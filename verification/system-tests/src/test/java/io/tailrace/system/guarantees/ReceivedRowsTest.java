@@ -13,7 +13,6 @@ import io.tailrace.executor.handler.EventHandler;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.handler.Result;
 import io.tailrace.kafka.client.AdminCalls;
-import io.tailrace.kafka.offsets.RouterGroup;
 import io.tailrace.system.fixture.PipelineStage;
 import io.tailrace.system.fixture.TestPipeline;
 import io.tailrace.testkit.RealParts;
@@ -79,8 +78,6 @@ class ReceivedRowsTest {
                 Part executor = pipeline.newExecutor(handlers);
                 FastPath fast = new FastPath(
                         pipeline.config(), "billing", handlers, new SimpleMeterRegistry(), Clock.systemUTC())) {
-            assertThat(RouterGroup.obstacleToReceiving(admin, pipeline.config().namespace()))
-                    .hasValueSatisfying(text -> assertThat(text).contains("no router is running"));
             UUID early = insert(stack, true);
             PGSimpleDataSource database = new PGSimpleDataSource();
             database.setUrl(stack.jdbcUrl());
@@ -94,8 +91,6 @@ class ReceivedRowsTest {
             UUID received = insert(stack, true);
             await().atMost(TIMEOUT).until(() -> seen.containsKey(received));
 
-            assertThat(RouterGroup.obstacleToReceiving(admin, pipeline.config().namespace()))
-                    .isEmpty();
             assertThat(AdminCalls.await(admin.listTopics().names()))
                     .contains(stack.namespace() + ".subscription-stream")
                     .doesNotContain(stack.namespace() + ".events.sales");

@@ -421,11 +421,9 @@ class ErasureTest {
     void namesWhatStandsInItsWay() throws Exception {
         shop.awaitRows(shop.both("guarded", "guarded", 1, SUCCEEDS), IS_DONE);
         String trigger = "ALTER TABLE tailrace.internal_command %s TRIGGER tailrace_delete";
-        String rename = "ALTER FUNCTION tailrace.%s RENAME TO %s";
         String grant = "GRANT DELETE ON tailrace.outbox TO " + shop.operator + ";";
         List<List<String>> faults = List.of(
                 List.of(trigger.formatted("DISABLE"), "db migrate", trigger.formatted("ENABLE")),
-                List.of(rename.formatted("request_cancel", "x"), "db migrate", rename.formatted("x", "request_cancel")),
                 List.of("REVOKE DELETE ON tailrace.outbox FROM " + shop.operator, grant, grant));
         for (List<String> fault : faults) {
             shop.sql.execute(fault.get(0));

@@ -216,8 +216,8 @@ class InboundBeginningTest {
             assertThat(seek(pipeline, "earliest", "2")).contains("limited: 2 offsets from before");
 
             stack.execute(
-                    "DROP TABLE tailrace.inbound_start",
-                    "ALTER TABLE tailrace.inbound_position DROP start_offset, DROP earlier_ranges, DROP history_end, DROP created_at");
+                    "DELETE FROM tailrace.inbound_start",
+                    "UPDATE tailrace.inbound_position SET start_offset = 0, earlier_ranges = '{}', history_end = 0, created_at = NULL");
             receiveUpTo(stack, 6);
             assertThat(seek(pipeline, "earliest", "2")).contains("did not store where reading began");
         }

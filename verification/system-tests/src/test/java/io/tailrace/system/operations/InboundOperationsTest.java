@@ -106,11 +106,6 @@ class InboundOperationsTest {
             stack.execute("UPDATE tailrace.inbound_position SET refusal = 'copied'");
             seekAsAdvised(pipeline, "is a copy");
             assertThat(pipeline.app.queryString(POSITIONS)).isEqualTo("0:3 1:0");
-
-            stack.execute("DROP TABLE tailrace.inbound_position");
-            assertThat(pipeline.parts.run("status")).contains("no table for its position");
-            assertThat(pipeline.parts.run("subscriptions seek shop --to latest", 3))
-                    .contains("db migrate");
         }
     }
 

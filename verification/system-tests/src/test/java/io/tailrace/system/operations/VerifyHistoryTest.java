@@ -39,7 +39,7 @@ import org.junit.jupiter.api.Test;
 class VerifyHistoryTest {
 
     @Test
-    void judgesEventsOfOlderSchemaReusedIdAndEarlierRoute(Stack stack) throws SQLException {
+    void judgesUndatedEventsReusedIdAndEarlierRoute(Stack stack) throws SQLException {
         try (VerifiedPipeline pipeline =
                 new VerifiedPipeline(stack, settings -> settings.route("sales.*", Map.of("audit", "false")))) {
             Instant start = Instant.now().minusSeconds(1);
@@ -50,14 +50,14 @@ class VerifyHistoryTest {
             UUID reused = pipeline.app.insertEvent("invalid", null, 1);
             pipeline.awaitClean(Topics.EVENTS, Map.of(DELIVERED, 2L, DEAD, 1L));
 
-            // First the schema has no insert times, then they are younger than the rows.
-            stack.execute("DELETE FROM tailrace.dated_event");
-            for (String rename : List.of("event_insert_time RENAME TO absent", "absent RENAME TO event_insert_time")) {
-                stack.execute("ALTER VIEW tailrace." + rename);
-                VerifyReport later = pipeline.report(start.plus(Duration.ofHours(2)), Duration.ofHours(3));
-                assertThat(counts(later, Topics.EVENTS)).isEqualTo(Map.of(UNKNOWN, 1L, DEAD, 1L));
-                assertThat(later.summary()).contains("insert time was not recorded");
-            }
+            // As after an upgrade, the insert times are younger than the rows.
+            stack.execute(
+                    "DELETE FROM tailrace.dated_event",
+                    "ALTER VIEW tailrace.event_insert_time RENAME TO absent",
+                    "ALTER VIEW tailrace.absent RENAME TO event_insert_time");
+            VerifyReport later = pipeline.report(start.plus(Duration.ofHours(2)), Duration.ofHours(3));
+            assertThat(counts(later, Topics.EVENTS)).isEqualTo(Map.of(UNKNOWN, 1L, DEAD, 1L));
+            assertThat(later.summary()).contains("insert time was not recorded");
 
             pipeline.parts.run("dlq discard " + reused);
             pipeline.awaitClean(Topics.EVENTS, Map.of(DELIVERED, 2L, DISCARDED, 1L));
