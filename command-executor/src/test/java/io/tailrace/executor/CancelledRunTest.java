@@ -36,10 +36,11 @@ class CancelledRunTest {
     void onlyASuccessOutlastsTheCancellation(Stack stack) throws Exception {
         try (ExecutorFixture shop = ExecutorFixture.open(stack)) {
             shop.executor(shop.config, new SimpleMeterRegistry(), handlers(shop).build());
-UUID dead = shop.sendDue("rejects", "other");
-shop.awaitStatus(dead, "DEAD");
+            UUID dead = shop.sendDue("rejects", "other");
+            shop.awaitStatus(dead, "DEAD");
 
-for (String name : List.of("inside", "outside")) { assertThat(run(shop, name, Result.success(), "COMPLETED")).containsEntry("attempts", "0");
+            for (String name : List.of("inside", "outside")) {
+                assertThat(run(shop, name, Result.success(), "COMPLETED")).containsEntry("attempts", "0");
                 assertThat(run(shop, name, Result.failure("full"), "CANCELLED"))
                         .containsEntry("attempts", "1")
                         .hasEntrySatisfying(

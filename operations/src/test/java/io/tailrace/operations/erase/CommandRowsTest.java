@@ -16,13 +16,11 @@ import org.junit.jupiter.api.Test;
 class CommandRowsTest {
 
     @Test
-    void completedCommandLeavesTraceWithTheTriggerOfSchema21(Stack stack) throws Exception {
+    void completedCommandLeavesTrace(Stack stack) throws Exception {
         CommandRows rows = new CommandRows(
                 TableFixture.on(stack).config.source().tables(), new ErasureTarget(Optional.empty(), Optional.of("k")));
         UUID id = UUID.randomUUID();
         stack.execute("""
-                CREATE OR REPLACE TRIGGER tailrace_delete AFTER DELETE ON tailrace.internal_command
-                    FOR EACH ROW WHEN (old.status <> 'COMPLETED') EXECUTE FUNCTION tailrace.on_command_deleted();
                 INSERT INTO tailrace.internal_command (id, command_name, ordering_key, status, completed_at)
                     VALUES ('%s', 'mail', 'k', 'COMPLETED', now())""".formatted(id));
         try (Connection connection = stack.connect()) {

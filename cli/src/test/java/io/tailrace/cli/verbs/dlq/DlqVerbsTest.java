@@ -10,6 +10,7 @@ import io.tailrace.contract.record.Bytes;
 import io.tailrace.kafka.client.ClientSettings;
 import io.tailrace.kafka.client.KafkaClients;
 import io.tailrace.localservers.harness.ConfigTree;
+import io.tailrace.schema.SchemaUpdate;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import java.nio.file.Path;
@@ -88,6 +89,7 @@ class DlqVerbsTest {
     @Test
     void aSubscriptionThatHasNotStartedIsNoErrorAndAnUnreadableChannelFailsLast(Stack stack, @TempDir Path directory)
             throws Exception {
+        stack.startFrom(SchemaUpdate.of("template").withoutSlot()::run);
         String config = "--config="
                 + config(stack, directory, tree -> tree.set("subscriptions.crm.events", List.of("sales.*")));
         List.of("operations", "events.retry").forEach(topic -> stack.createTopic(topic, 1));

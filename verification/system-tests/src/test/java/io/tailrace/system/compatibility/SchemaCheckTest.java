@@ -4,19 +4,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.tailrace.operations.upkeep.Rhythm;
-import io.tailrace.system.fixture.TestPipeline;
-import io.tailrace.system.fixture.PipelineStage;
-import java.sql.DriverManager;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.engine.EngineOperations;
 import io.tailrace.operations.ConsoleConnections;
 import io.tailrace.operations.OperatorDatabase;
+import io.tailrace.operations.upkeep.Rhythm;
 import io.tailrace.operations.upkeep.Upkeep;
 import io.tailrace.postgres.SchemaCheck;
 import io.tailrace.postgres.Sql;
+import io.tailrace.system.fixture.PipelineStage;
+import io.tailrace.system.fixture.TestPipeline;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import java.nio.file.FileSystem;
@@ -24,6 +23,7 @@ import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
+import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Clock;
@@ -68,7 +68,8 @@ class SchemaCheckTest {
     void executorThatStartsDuringAnOutageDoesNotWorkOnAnOldSchema(Stack stack) throws Exception {
         try (TestPipeline pipeline = TestPipeline.migrated(stack, settings -> settings)) {
             undoLastFile(stack);
-            try (Connection server = DriverManager.getConnection(stack.postgres().jdbcUrl())) {
+            try (Connection server =
+                    DriverManager.getConnection(stack.postgres().jdbcUrl())) {
                 String allow = "ALTER DATABASE \"%s\" ALLOW_CONNECTIONS ".formatted(stack.database());
                 Sql.run(server, allow + false);
                 pipeline.launch(PipelineStage.EXECUTOR, PipelineStage.EXECUTOR.create(pipeline.config()));
@@ -124,12 +125,10 @@ class SchemaCheckTest {
             pipeline.stop(stage);
         }
         assertThat(new EngineOperations(config).isSourceUnfit()).isTrue();
-        for (String verb : List.of("commands list", "erase --key a --dry-run", "rows", "status")) {
+        for (String verb : List.of("commands list", "erase --key a --dry-run", "rows", "status", "engine check")) {
             assertThat(pipeline.runFailing(verb)).as(verb).contains(MESSAGE);
         }
-        for (String verb : List.of("engine check", "engine recover --from-table")) {
-            assertThat(pipeline.run(verb, 3)).as(verb).contains(MESSAGE);
-        }
+        assertThat(pipeline.run("engine recover --from-table", 3)).contains(MESSAGE);
         Duration often = Duration.ofMillis(100);
         SimpleMeterRegistry meters = new SimpleMeterRegistry();
         try (ConsoleConnections connections = new ConsoleConnections();
