@@ -138,7 +138,9 @@ record Migration(Kind kind, int version, String description, Scope part, List<St
             versioned(25, "outbox_checks", Scope.ALL),
             versioned(25, "command_checks", Scope.ALL),
             repeatable("triggers", Scope.ALL),
-            repeatable("inbox_deletions", Scope.ALL));
+            repeatable("inbox_deletions", Scope.ALL),
+            // Must stay last, because parts take its function for the end of the migration.
+            repeatable("version", Scope.ALL));
 
     private static final Map<String, String> RELEASED_CHECKSUMS = SqlTemplate.readResource(
                     "released_checksums.properties")

@@ -96,6 +96,7 @@ class MigrateTest {
                         "applied V025 command_checks",
                         "applied R triggers",
                         "applied R inbox_deletions",
+                        "applied R version",
                         "created publication " + owner.publication(),
                         "created slot " + owner.slot(),
                         "recorded the owner of the tables: namespace %s, slot %s, publication %s"

@@ -28,7 +28,7 @@ class RepeatableFilesTest {
             "0162ceeb3f9b",
             "61853cbff7a1",
             "ef554b236413",
-            "1262c4ed8a15");
+            "9e2fae7368da");
 
     @Test
     void changedFileRequiresNewRevision() {
@@ -39,6 +39,11 @@ class RepeatableFilesTest {
                 .as("a repeatable file changed: add its digest here and raise Migration.REVISION")
                 .endsWith(Sha256.hex(checksums).substring(0, 12))
                 .hasSize(Migration.REVISION);
+    }
+
+    @Test
+    void functionWithTheVersionComesLast() {
+        assertThat(Migration.ALL.getLast().name()).isEqualTo("R__version");
     }
 
     /** Only the files that replace constraints must create the trigger for them, in the same transaction. */
