@@ -142,6 +142,13 @@ record Migration(Kind kind, int version, String description, Scope part, List<St
             // Must stay last, because parts take its function for the end of the migration.
             repeatable("version", Scope.ALL));
 
+    /** {@code R__version.sql} has it in the name of its function. */
+    static final int NEWEST_VERSION = ALL.stream()
+            .filter(file -> file.kind() == Kind.VERSIONED)
+            .mapToInt(Migration::version)
+            .max()
+            .orElseThrow();
+
     private static final Map<String, String> RELEASED_CHECKSUMS = SqlTemplate.readResource(
                     "released_checksums.properties")
             .lines()

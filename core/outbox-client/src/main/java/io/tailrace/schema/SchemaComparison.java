@@ -26,12 +26,18 @@ final class SchemaComparison {
     private final TableNames tables;
     private final SchemaShape expected;
     private final SchemaShape actual;
+    /** The migration mends an older schema, and would fail on what somebody has added by hand. */
+    private final boolean isOlder;
+
     private final List<Difference> differences = new ArrayList<>();
 
     private SchemaComparison(TableNames tables, SchemaShape expected, SchemaShape actual) {
         this.tables = tables;
         this.expected = expected;
         this.actual = actual;
+        String newest = "schema_" + Migration.NEWEST_VERSION + "()";
+        this.isOlder =
+                expected.functions().contains(newest) && !actual.functions().contains(newest);
     }
 
     static List<Difference> compare(TableNames tables, SchemaShape expected, SchemaShape actual) {
@@ -170,7 +176,7 @@ final class SchemaComparison {
                 withConfiguredNames(what),
                 withConfiguredNames(expectedValue),
                 withConfiguredNames(actualValue),
-                withConfiguredNames(fix)));
+                isOlder ? MIGRATE : withConfiguredNames(fix)));
     }
 
     private String alterTable(SchemaShape.Element element) {

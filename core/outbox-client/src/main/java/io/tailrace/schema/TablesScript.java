@@ -20,6 +20,7 @@ final class TablesScript {
                 .with("schema_version", names.fillResource("schema_version.sql"))
                 .with("tables", rows(Migration.ALL.stream().flatMap(file -> tableRows(file, tables))))
                 .with("versions", rows(versioned().map(TablesScript::entry)))
+                .with("version", Integer.toString(Migration.NEWEST_VERSION))
                 .with("insert_key", names.fill(LostHistory.INSERT_KEY))
                 .with("max_attempts", Integer.toString(MigrationLock.MAX_ATTEMPTS))
                 .with("files", rows(Migration.ALL.stream().map(file -> fileRow(file, names))))

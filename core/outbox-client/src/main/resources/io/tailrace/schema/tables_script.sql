@@ -24,8 +24,8 @@ ${checks}$tailrace_file$;
         WHERE n.nspname = ${schema_text} AND c.relname = 'schema_version';
     -- In production, Tailrace's own role may have installed the schema. An application cannot read its history then.
     IF NOT pg_catalog.pg_has_role(schema_owner, 'USAGE') THEN
-        IF pg_catalog.string_to_array(${function_names_text}, ',') <@ ARRAY(SELECT f.proname::text FROM pg_catalog.pg_proc f
-                JOIN pg_catalog.pg_namespace n ON n.oid = f.pronamespace WHERE n.nspname = ${schema_text}) THEN
+        IF EXISTS (SELECT FROM pg_catalog.pg_proc f JOIN pg_catalog.pg_namespace n ON n.oid = f.pronamespace
+                WHERE n.nspname = ${schema_text} AND substring(f.proname::text FROM '^schema_([0-9]{1,3})$')::integer >= ${version}) THEN
             RETURN;
         END IF;
         RAISE insufficient_privilege USING MESSAGE = pg_catalog.format(

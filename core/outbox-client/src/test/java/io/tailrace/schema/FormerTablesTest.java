@@ -99,6 +99,9 @@ class FormerTablesTest {
             }
             assertThat(stored).hasSize(release.compareTo("0.5") < 0 ? 1 : TENANTS.size());
             List<String> commands = rows(connection, COMMANDS);
+            assertThat(Schema.tableDifferences(connection, TABLES))
+                    .extracting(Difference::fix)
+                    .containsOnly("run tailrace db migrate");
 
             switch (route) {
                 case "migration" -> migrateTables(connection, stack, MigrationLock.MAX_ATTEMPTS);

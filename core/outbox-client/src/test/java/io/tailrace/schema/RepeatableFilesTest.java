@@ -44,6 +44,7 @@ class RepeatableFilesTest {
     @Test
     void functionWithTheVersionComesLast() {
         assertThat(Migration.ALL.getLast().name()).isEqualTo("R__version");
+        assertThat(Migration.ALL.getLast().text()).contains(".schema_" + Migration.NEWEST_VERSION + "()");
     }
 
     /** Only the files that replace constraints must create the trigger for them, in the same transaction. */

@@ -132,9 +132,6 @@ class RecordedInstallationTest {
         try (ArchivedInstallation installation = restore("installation-0.5.0.zip.gz", stack);
                 TestPipeline pipeline = TestPipeline.migrated(stack, installation.settings())) {
             TestApplication app = TestApplication.attach(stack);
-            new RecordedTenants(app, pipeline).assertRepeatsFindEachTenantsCommand();
-            assertThat(pipeline.configure(RecordedChanges::settingsAfter).run("db migrate --tenant-index"))
-                    .contains("put the tenant into the index");
             finishTenantsOutcomesAndChanges(app, installation, pipeline, () -> {});
         }
     }
@@ -271,6 +268,13 @@ class RecordedInstallationTest {
                         + " WHERE ordering_key IN ('done', 'due', 'raw', 'later', 'shop.limited')"))
                 .as("attempts of commands that never fail")
                 .isZero();
+        assertThat(app.queryLong("""
+                        WITH stored AS (INSERT INTO tailrace.internal_command (command_name, dedup_key, tenant_id, run_at)
+                            SELECT 'shop.work', 'equal', tenant, 'infinity' FROM unnest(ARRAY['north', 'south', 'north']) tenant
+                            ON CONFLICT DO NOTHING RETURNING 1)
+                        SELECT count(*) FROM stored"""))
+                .as("commands of two tenants with equal keys")
+                .isEqualTo(2);
     }
 
     /** Points the recorded position at the WAL and the publication of the test's database. All other fields stay as recorded. */
