@@ -52,6 +52,10 @@ final class Migrator {
 
     /** @param captured whether to create publication, slot and source row */
     MigrationReport migrate(Grants grants, boolean captured) throws SQLException {
+        return migrate(grants, captured, true);
+    }
+
+    private MigrationReport migrate(Grants grants, boolean captured, boolean indexesLargeTables) throws SQLException {
         if (!connection.getAutoCommit()) {
             throw new IllegalStateException(
                     "a migration manages its own transactions; pass a connection in autocommit mode");
@@ -63,7 +67,7 @@ final class Migrator {
         try {
             lock.runExclusively(() -> runSteps(backups, grants, captured));
         } catch (SQLException e) {
-            if (!ConcurrentIndexes.TABLE_TOO_LARGE.equals(e.getSQLState())) {
+            if (!indexesLargeTables || !ConcurrentIndexes.TABLE_TOO_LARGE.equals(e.getSQLState())) {
                 throw e;
             }
             changes.addAll(new ConcurrentIndexes(connection, tables, maxAttempts, progress).build());
@@ -83,7 +87,7 @@ final class Migrator {
                                 && Source.read(connection, tables).isPresent()));
         if (withSlot && !installed) {
             new Grants(grants.stream().map(RoleGrant::role).toList(), List.of()).requireRoles(connection);
-            migrate(Grants.NONE);
+            migrate(Grants.NONE, captured, false);
         } else if (history.isEmpty() || Migration.of(scope).stream().anyMatch(history.get()::needs)) {
             lock.runExclusively(() -> {
                 applyMissingFiles(Backups.read(connection));

@@ -165,8 +165,14 @@ public final class Schema {
 
     private static List<Difference> differences(
             Connection connection, TableNames tables, Scope scope, boolean needsOwner) throws SQLException {
-        List<Difference> differences = new ArrayList<>(
-                SchemaComparison.compare(tables, SchemaShape.expected(scope), SchemaShape.read(connection, tables)));
+        SchemaShape actual = SchemaShape.read(connection, tables);
+        List<Difference> differences =
+                new ArrayList<>(SchemaComparison.compare(tables, SchemaShape.expected(scope), actual));
+        if (scope == Scope.ALL && !actual.functions().contains("schema_" + Migration.NEWEST_VERSION + "()")) {
+            // The migration mends an older schema, and would fail on what somebody has added by hand.
+            differences.replaceAll(each -> new Difference(
+                    each.where(), each.what(), each.expected(), each.actual(), SchemaComparison.MIGRATE));
+        }
         // The comparison of triggers needs a function and the tables.
         if (scope == Scope.ALL && differences.isEmpty()) {
             differences.addAll(Triggers.differences(connection, tables));

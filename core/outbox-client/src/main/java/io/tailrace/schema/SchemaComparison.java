@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class SchemaComparison {
 
-    private static final String MIGRATE = "run tailrace db migrate";
+    static final String MIGRATE = "run tailrace db migrate";
 
     private static final String SUBSCRIBER_KEY =
             ". If logical replication has added it, tailrace db migrate drops it once the subscription is gone";
@@ -26,18 +26,12 @@ final class SchemaComparison {
     private final TableNames tables;
     private final SchemaShape expected;
     private final SchemaShape actual;
-    /** The migration mends an older schema, and would fail on what somebody has added by hand. */
-    private final boolean isOlder;
-
     private final List<Difference> differences = new ArrayList<>();
 
     private SchemaComparison(TableNames tables, SchemaShape expected, SchemaShape actual) {
         this.tables = tables;
         this.expected = expected;
         this.actual = actual;
-        String newest = "schema_" + Migration.NEWEST_VERSION + "()";
-        this.isOlder =
-                expected.functions().contains(newest) && !actual.functions().contains(newest);
     }
 
     static List<Difference> compare(TableNames tables, SchemaShape expected, SchemaShape actual) {
@@ -176,7 +170,7 @@ final class SchemaComparison {
                 withConfiguredNames(what),
                 withConfiguredNames(expectedValue),
                 withConfiguredNames(actualValue),
-                isOlder ? MIGRATE : withConfiguredNames(fix)));
+                withConfiguredNames(fix)));
     }
 
     private String alterTable(SchemaShape.Element element) {

@@ -54,18 +54,6 @@ public final class SecretDeclaration implements AutoCloseable {
     }
 
     /**
-     * Like {@link #start}, but waits for the migration. That suits the engine, which names its own paths in the records
-     * meanwhile, and which may be replaced before the application that migrates.
-     */
-    public void startOrWait() {
-        try {
-            start();
-        } catch (StartRefused notMigrated) {
-            retries.start();
-        }
-    }
-
-    /**
      * Makes sure that the paths precede the rows of this connection's transaction. Does nothing once they are stored.
      *
      * @return whether the transaction stores them; if so, call {@link #onCommitted} after its commit

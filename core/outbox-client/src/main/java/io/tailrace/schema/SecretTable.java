@@ -22,11 +22,8 @@ public record SecretTable(TableNames tables) {
             .thenComparing(DeclaredSecret::pattern)
             .thenComparing(DeclaredSecret::path);
 
-    /** Returns the stored paths. A schema that is not migrated yet has none. */
+    /** Returns the stored paths. */
     public List<DeclaredSecret> read(Connection connection) throws SQLException {
-        if (!has(connection, TableNames.SECRET_PATH)) {
-            return List.of();
-        }
         return SchemaJdbc.list(
                 connection,
                 "SELECT kind, pattern, path, erases FROM %s ORDER BY 1 DESC, 2, 3"

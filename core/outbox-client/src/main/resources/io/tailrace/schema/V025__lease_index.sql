@@ -2,8 +2,9 @@
 -- 256 MiB this file fails with SQLSTATE TR025, and "tailrace db migrate" builds the index concurrently and applies the file again.
 DO $sql$
 BEGIN
-    IF EXISTS (SELECT FROM pg_catalog.pg_index i WHERE i.indisvalid
-            AND i.indexrelid = pg_catalog.to_regclass(pg_catalog.format('%I.tailrace_delivery_lease', ${schema_text}))) THEN
+    PERFORM pg_catalog.set_config('quote_all_identifiers', 'off', true);
+    IF EXISTS (SELECT FROM pg_catalog.pg_index i WHERE i.indrelid = ${delivery_text}::regclass AND i.indisvalid AND NOT i.indisunique
+            AND pg_catalog.pg_get_indexdef(i.indexrelid) LIKE '% btree (subscription, source, ordering_key) WHERE (claimed_until IS NOT NULL)') THEN
         RETURN;
     ELSIF pg_catalog.pg_relation_size(${delivery_text}::regclass) > 256 * 1024 * 1024 THEN
         RAISE SQLSTATE 'TR025' USING MESSAGE = pg_catalog.format('%s needs a new index, and is too large to be locked during the build. '

@@ -69,6 +69,13 @@ ${existing})::oid[];
     -- Inserts queue behind a statement that waits for a lock. So an attempt waits briefly, and then releases all its locks.
     FOR attempt IN 1..${max_attempts} LOOP
         BEGIN
+            -- Version 25 locks both of these tables if they have their first constraints. An application that has written to one and
+            -- waits for the other would fail as a deadlock after a second, so this attempt gives up earlier.
+            IF EXISTS (SELECT FROM pg_catalog.pg_constraint k WHERE k.conrelid = pg_catalog.to_regclass(${outbox_text})
+                    AND k.contype = 'c' AND pg_catalog.pg_get_constraintdef(k.oid) LIKE '%num_nonnulls%payload_binary%') THEN
+                PERFORM pg_catalog.set_config('lock_timeout', '300ms', true);
+                LOCK TABLE ${outbox}, ${command};
+            END IF;
             PERFORM pg_catalog.set_config('lock_timeout', '2s', true);
             FOR file IN SELECT * FROM (VALUES
 ${files}

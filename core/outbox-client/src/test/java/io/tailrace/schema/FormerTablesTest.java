@@ -11,6 +11,7 @@ import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -175,6 +176,31 @@ class FormerTablesTest {
         }
     }
 
+    /** The script is one transaction. If it held one table while it waited for the other, the application could fail as a deadlock. */
+    @Test
+    void scriptLetsATransactionFinishThatWritesBothTables(Stack stack) throws Exception {
+        try (Connection application = stack.connect()) {
+            UpgradeTest.installReleaseWithFirstTables(application, "0.7.0");
+            SchemaJdbc.run(application, "BEGIN; INSERT INTO tailrace.outbox (event_name) VALUES ('a.b')");
+            FutureTask<Boolean> script = new FutureTask<>(() -> {
+                stack.execute(Schema.tablesScript(TABLES, Grants.NONE));
+                return true;
+            });
+            new Thread(script).start();
+            await().pollInterval(Duration.ofMillis(20))
+                    .until(() -> !rows(
+                                    application,
+                                    "SELECT FROM pg_locks WHERE NOT granted AND pg_backend_pid() = ANY (pg_blocking_pids(pid))")
+                            .isEmpty());
+
+            SchemaJdbc.run(
+                    application, "SET LOCAL lock_timeout = '1ms'; " + INSERT.formatted("x", "north") + "; COMMIT");
+
+            assertThat(script.get()).isTrue();
+            assertConverted(application);
+        }
+    }
+
     @Test
     void ownConstraintAndAnotherToolsIdentityStay(Stack stack) throws Exception {
         try (Connection connection = stack.connect()) {
@@ -200,6 +226,7 @@ class FormerTablesTest {
                 Connection writer = stack.connect()) {
             SchemaTestDatabase.migrateQuickly(stack);
             stack.execute(
+                    "ALTER INDEX tailrace.tailrace_delivery_lease RENAME TO built_by_hand",
                     "ALTER TABLE tailrace.internal_command REPLICA IDENTITY FULL; SELECT tailrace.set_replica_identity()",
                     "DELETE FROM tailrace.schema_version WHERE version = 25 AND NOT starts_with(description, 'R__')");
             SchemaJdbc.run(
@@ -237,7 +264,7 @@ class FormerTablesTest {
             assertThatThrownBy(() -> migrateTables(migrator, stack, 1))
                     .hasMessageContaining("building index tailrace_command_id waited 3 s for an older transaction");
             assertThat(rows(migrator, "SHOW lock_timeout")).isEqualTo(timeout);
-            assertThatThrownBy(() -> SchemaUpdate.of("shop").withoutSlot().run(writer))
+            assertThatThrownBy(() -> SchemaUpdate.of(stack.namespace()).run(writer))
                     .isInstanceOf(StartRefused.class)
                     .hasMessageStartingWith("tailrace.internal_command needs a new index")
                     .hasMessageEndingWith("while the table is in use");
