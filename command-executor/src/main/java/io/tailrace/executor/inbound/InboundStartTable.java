@@ -45,7 +45,7 @@ public final class InboundStartTable {
                 Sql.array(connection, "text", topics, topic -> topic));
     }
 
-    /** Like {@link InboundTable#create}, and also stores the beginning. */
+    /** Adds positions with their beginnings, and leaves those that an operator has set meanwhile. */
     public void create(String inbound, String topic, String topicId, List<Start> partitions, boolean areAdded)
             throws SQLException {
         Sql.run(
