@@ -16,6 +16,8 @@ import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.kafka.client.ClientSettings;
 import io.tailrace.kafka.client.KafkaClients;
 import io.tailrace.kafka.topic.RecordedDestinations;
+import io.tailrace.kafka.topic.RecordedRules;
+import io.tailrace.kafka.topic.RouterRules;
 import io.tailrace.operations.verify.VerifyRecords;
 import io.tailrace.operations.verify.VerifyReport;
 import io.tailrace.system.fixture.PipelineStage;
@@ -69,6 +71,8 @@ class VerifyHistoryTest {
             pipeline.parts.stop(PipelineStage.ROUTER);
             String moved = stack.createTopic("events.moved", 1);
             pipeline.parts.configure(settings -> settings.route("sales.*", Map.of("audit", "false", "topic", moved)));
+            // As a router does at its start. It records a destination only with the first event.
+            new RecordedRules(pipeline.parts.config()).write(RouterRules.of(pipeline.parts.config()));
             assertThat(pipeline.parts.run("verify", 3)).contains("3 rows: no router has recorded the destination");
 
             new RecordedDestinations(pipeline.parts.config())
