@@ -21,7 +21,7 @@ import java.util.stream.Stream;
  * same point of the WAL. Not thread-safe.
  *
  * <p>The lease excludes engines only while this process lives. A {@linkplain Fenced#block blocked} position outlasts a
- * kill: it claims a partition count of 0, which the engines of older releases refuse too.
+ * kill: it claims a partition count of 0, which every engine refuses.
  */
 public final class PositionGuard implements AutoCloseable {
 

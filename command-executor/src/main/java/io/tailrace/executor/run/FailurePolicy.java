@@ -50,7 +50,7 @@ record FailurePolicy(
     /** Error class of a failure that the handler returned. */
     static final String RETURNED_FAILURE_CLASS = "Failure";
 
-    /** The error of a row that crashed its process. Stored format: executors of every release compare the whole text. */
+    /** The error of a row that crashed its process. Stored format: executors compare the whole text. */
     static final ErrorDetails WORKER_DIED =
             ErrorDetails.of("WorkerDied", "worker died: its process ended while it ran this");
 

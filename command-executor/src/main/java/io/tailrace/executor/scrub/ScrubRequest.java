@@ -80,7 +80,7 @@ record ScrubRequest(
                 isCommand ? Optional.empty() : deliveryOf(name, headers)));
     }
 
-    /** The request for a discarded dead letter has neither version nor xid. Routers up to release 0.2.0 send no version. */
+    /** The request for a discarded dead letter has neither version nor xid. Releases up to 0.2.0 stored no version. */
     private static Optional<Delivery> deliveryOf(String name, Headers headers) {
         OptionalInt stated = headers.intValue(HeaderName.CE_EVENTVERSION);
         if (stated.isEmpty() && !headers.has(HeaderName.XID)) {

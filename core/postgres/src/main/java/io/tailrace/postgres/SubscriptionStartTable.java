@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
  * Stores since when each subscription has had each event pattern, and keeps older events from it.
  *
  * <p>Normally the subscription's offsets do that. An old event that is published again lies after them, so it gets a
- * cancelled inbox row, which executors of every release, {@code reconcile} and {@code verify} respect. All statements
- * run in the caller's transaction. Not thread-safe, as its connection is not.
+ * cancelled inbox row, which executors, {@code reconcile} and {@code verify} respect. All statements run in
+ * the caller's transaction. Not thread-safe, as its connection is not.
  */
 public final class SubscriptionStartTable {
 

@@ -252,7 +252,7 @@ public final class ClusterCopy implements AutoCloseable {
         return record.key() == null ? "" : Bytes.of(record.key()).utf8();
     }
 
-    /** A verb of an older release does not know that it must refuse. An entry of the operators' log may stay behind. */
+    /** Refuses if the old cluster has changed during the move. An entry of the operators' log may stay behind. */
     private void requireUnchanged() {
         from.awaitRest();
         Set<String> changed = new TreeSet<>();

@@ -49,7 +49,10 @@ final class Destinations {
         add(topic);
     }
 
-    /** Whether a router has recorded one of the event's destinations, or any if it has none. Older routers record none. */
+    /**
+     * Whether a router has recorded one of the event's destinations, or any if it has none. Routers up to release
+     * 0.2.0 recorded none.
+     */
     boolean isRecorded(Fact event) {
         return of(event).isEmpty()
                 ? !recordedSince.isEmpty()

@@ -38,7 +38,7 @@ import org.slf4j.LoggerFactory;
  * to these topics and to the changelogs.
  *
  * <p>One thread checks changed partitions every minute, or at least hourly if they are large. A state store of ids
- * would need a repartition step that release 0.1.0 cannot read.
+ * would need a repartition step.
  */
 public final class CompactionGuard implements AutoCloseable {
 

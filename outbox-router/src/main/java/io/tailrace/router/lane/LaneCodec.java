@@ -25,7 +25,7 @@ public final class LaneCodec {
                 .writeVarlong(lane.bytes())
                 .writeVarlong(lane.wakeAt())
                 .writeVarlong(lane.blockedSince());
-        // An older release stops reading before these fields.
+        // These fields are optional, and lanes that older releases stored end before them.
         if (lane.backlog().rows() > 0) {
             out.writeVarlong(lane.backlog().rows()).writeVarlong(lane.backlog().bytes());
         }

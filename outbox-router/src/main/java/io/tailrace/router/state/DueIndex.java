@@ -48,8 +48,8 @@ public final class DueIndex implements LaneTimers {
     private boolean isTurnOfCommands;
 
     /**
-     * Points from a row to its index entry, for rescheduling and cancellation. An older release adds and fires entries
-     * without pointers, so either may exist without the other.
+     * Points from a row to its index entry, for rescheduling and cancellation. Older releases added and fired entries
+     * without pointers, so in their stores either may exist without the other.
      */
     private record EntryPointer(String source, Bytes position) {
         static EntryPointer read(ByteReader in) {

@@ -16,7 +16,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The steps of {@code db migrate} that run only on request, because programs of an earlier release may notice them. */
+/** The steps of {@code db migrate} that run only on request, because they can affect applications. */
 final class SchemaSteps {
 
     enum Unsigned {

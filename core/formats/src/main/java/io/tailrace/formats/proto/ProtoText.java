@@ -24,7 +24,7 @@ final class ProtoText {
     private static final Pattern HEXADECIMAL = Pattern.compile("0[xX]\\p{XDigit}{1,32}");
     private static final Pattern OCTAL = Pattern.compile("0[0-7]{1,32}");
 
-    /** It is a comment, so that {@code protoc}, registries and earlier releases read the file as before. */
+    /** It is a comment, so that {@code protoc} and registries ignore it. */
     private static final Pattern STATEMENT =
             Pattern.compile("/[/*\\s]++tailrace:\\s*+message\\b[\\s:=\"'<.]*+([\\w.]*+)", Pattern.CASE_INSENSITIVE);
 

@@ -111,7 +111,7 @@ public final class OffsetJournal {
         });
     }
 
-    /** Returns the end offsets of the commands topic and the audit feed, which routers of every release write. */
+    /** Returns the end offsets of the commands topic and the audit feed, which grow even without a journal. */
     Map<TopicPartition, OffsetAndMetadata> outputEnds(Admin admin) {
         List<String> topics =
                 List.of(config.topicNames().commands(), config.topicNames().auditFeed());

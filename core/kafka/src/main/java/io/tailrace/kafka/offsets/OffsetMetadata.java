@@ -40,7 +40,7 @@ public record OffsetMetadata(boolean owned, long offset, long readUpTo, List<Lon
     /** Precedes each tag after the encoded progress. The last is a hash of the topic id. */
     public static final String TOPIC_TAG = "@";
 
-    /** Not a character of Base64, so a release that knows no {@link FlowProgress} takes only the offset. */
+    /** Precedes the {@link FlowProgress}. It is no character of Base64, in which the numbers are written. */
     private static final String BEYOND = "~";
 
     private static final int VARINT_BITS = 7;

@@ -48,7 +48,7 @@ public record StoredRow(
         }
         record.writeTo(out);
         if (waitingSince != 0 || failed) {
-            // Appended after the original fields, so that an older release ignores them.
+            // These fields are optional, and rows that older releases stored end before them.
             out.writeVarlong(waitingSince).writeByte(failed ? 1 : 0);
         }
         return out.toBytes();

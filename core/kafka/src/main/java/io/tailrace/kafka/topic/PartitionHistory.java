@@ -43,8 +43,8 @@ public record PartitionHistory(int count, Optional<StoredCount> stored, List<Ear
     }
 
     /**
-     * The value of {@code partition-count}: {@code 12}, or a state with both counts, such as {@code growing 3 12}. Older
-     * releases fail on anything but a number, which keeps their parts out too.
+     * The value of {@code partition-count}: {@code 12}, or a state with both counts, such as {@code growing 3 12}.
+     * The parts refuse to start on anything but a number.
      *
      * @param target the count once the namespace is ready
      */

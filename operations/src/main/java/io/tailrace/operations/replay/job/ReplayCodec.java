@@ -106,9 +106,9 @@ final class ReplayCodec {
     }
 
     /**
-     * Stores a tenant in the field of the error id, as {@code tenant:<length>:<tenant><error id>}. An older release
-     * that continues the job then finds no such error and replays nothing, and keeps the field when it stores the job
-     * again. It would ignore a further field, and replay every tenant.
+     * Stores a tenant in the field of the error id, as {@code tenant:<length>:<tenant><error id>}. That is the
+     * stored format. Store a new criterion in this field too: a release that does not know the criterion then finds no
+     * such error and replays nothing, whereas it would ignore a further field and replay too much.
      */
     private static Optional<String> errorField(DeadLetterFilter filter) {
         return filter.tenant()
