@@ -35,7 +35,7 @@ class LimitCostTest {
     private static final String SYNC = """
             SELECT count(*) FROM tailrace.sync_permits('commands', md5('')::uuid, 1, (
                 SELECT jsonb_agg(jsonb_build_object('bucket', %s, 'capacity', 1, 'period_ms', 1000, 'held', 0, 'need', %2$s,
-                    'want', %2$s, 'starts', 0, 'short', false)) FROM generate_series(1, %3$s) n))""";
+                    'want', %2$s, 'starts', 0, 'short', false)) FROM generate_series(1, %3$s) n), 1000)""";
 
     private static Stack stack;
     private static Connection connection;
