@@ -57,6 +57,9 @@ class DocumentedCommandsTest {
     /** These verbs need sections of the configuration that would change what the others find. */
     private static final Pattern BETWEEN_SERVICES = Pattern.compile("(contracts|subscriptions seek)\\b");
 
+    /** These need a dead command, and the other examples need a pending one. */
+    private static final Pattern CORRECTION = Pattern.compile("dlq \\w+ \"\\$ID\" --payload");
+
     private static final Pattern VARIABLE = Pattern.compile("\"\\$([A-Z]+)\"");
 
     /** Values for the variables that the runbooks ask their reader to set. */
@@ -128,6 +131,10 @@ class DocumentedCommandsTest {
                 .filter(command -> BETWEEN_SERVICES.matcher(command).lookingAt())
                 .toList();
         commands.removeAll(betweenServices);
+        List<String> corrections = commands.stream()
+                .filter(command -> CORRECTION.matcher(command).lookingAt())
+                .toList();
+        commands.removeAll(corrections);
         try (ChildJvm parts = ChildJvm.of(Tailrace.class)
                 .heap("512m")
                 .arguments("run", "--config", config(stack))
@@ -146,6 +153,7 @@ class DocumentedCommandsTest {
                 }
                 run(stack, command);
             }
+            runCorrections(stack, corrections);
             parts.terminate();
             parts.awaitExit(TIMEOUT);
         }
@@ -200,6 +208,23 @@ class DocumentedCommandsTest {
     void dockerfileNamesMainClass() throws IOException {
         assertThat(Files.readString(PROJECT_ROOT.resolve("Dockerfile")))
                 .contains("\"" + Tailrace.class.getName() + "\"");
+    }
+
+    private void runCorrections(Stack stack, List<String> commands) throws Exception {
+        String id = "0190b7a0-0000-7000-8000-000000000003";
+        // The headers make it a dead letter, although no handler runs.
+        stack.execute("INSERT INTO tailrace.internal_command (id, command_name, headers) VALUES ('%s', 'book', '[]')"
+                .formatted(id));
+        await().atMost(TIMEOUT).untilAsserted(() -> run(stack, "dlq show " + id));
+        await().atMost(TIMEOUT)
+                .until(() -> queryString(
+                                stack, "SELECT status FROM tailrace.internal_command WHERE id = '%s'".formatted(id))
+                        .equals("DEAD"));
+        stack.execute("UPDATE tailrace.internal_command SET headers = NULL WHERE id = '%s'".formatted(id));
+        Path file = Files.writeString(directory.resolve("corrected.json"), "{}");
+        for (String command : commands) {
+            run(stack, command.replace("\"$ID\"", id).replace("corrected.json", file.toString()));
+        }
     }
 
     private void runBetweenServices(Stack stack, List<String> commands) throws IOException {
