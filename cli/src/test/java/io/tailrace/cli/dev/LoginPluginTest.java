@@ -82,6 +82,7 @@ class LoginPluginTest {
             assertThat(without.output()).contains("kafka.properties.sasl.", "TAILRACE_CLASSPATH");
 
             terminal.export("export TAILRACE_CLASSPATH=" + buildPlugin() + "\n");
+            terminal.export("export " + stack.postgres().passwordVariable() + "\n");
             run(terminal, "tailrace db migrate");
             Terminal.Job parts = terminal.start("tailrace run");
             // Only engine, router and executor together can make this row a dead letter.
