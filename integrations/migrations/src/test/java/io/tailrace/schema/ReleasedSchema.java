@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.util.List;
+import java.util.stream.Stream;
 
 /** Installs the schema of a release from its own SQL files, with publication, slot and source row. */
 public final class ReleasedSchema {
@@ -20,15 +21,13 @@ public final class ReleasedSchema {
             SchemaJdbc.run(connection, InstallScript.wrapInTransaction(read(version == 13 ? "0.2.0" : "0.3.0", "ALL")));
         } else {
             SchemaJdbc.run(connection, "CREATE SCHEMA tailrace;" + template.fill(read("0.1.0", "schema_version")));
-            for (Migration file : Migration.ALL) {
-                if (file.kind() != Migration.Kind.REPEATABLE && file.version() <= version) {
-                    String text = read("0.1.0", file.name());
-                    SchemaJdbc.run(connection, template.fill(text));
-                    SchemaJdbc.run(
-                            connection,
-                            "INSERT INTO tailrace.schema_version VALUES (%s, '%s', now(), '%s')"
-                                    .formatted(file.version(), file.description(), Sha256.hex(text)));
-                }
+            for (String name : firstFiles()) {
+                String text = read("0.1.0", name);
+                SchemaJdbc.run(connection, template.fill(text));
+                SchemaJdbc.run(
+                        connection,
+                        "INSERT INTO tailrace.schema_version VALUES (%s, '%s', now(), '%s')"
+                                .formatted(name.substring(1, 4), name.substring(6), Sha256.hex(text)));
             }
         }
         for (String file : List.of("publication", "slot", "source")) {
@@ -36,10 +35,24 @@ public final class ReleasedSchema {
         }
     }
 
+    private static List<String> firstFiles() throws Exception {
+        try (FileSystem archive = open("0.1.0");
+                Stream<Path> files = Files.list(archive.getPath(""))) {
+            return files.map(file -> file.toString().replace(".sql", ""))
+                    .filter(name -> name.startsWith("V"))
+                    .sorted()
+                    .toList();
+        }
+    }
+
     private static String read(String release, String name) throws Exception {
-        Path archive = Path.of("../../core/outbox-client/src/test/resources/schema-" + release + ".zip");
-        try (FileSystem files = FileSystems.newFileSystem(archive)) {
+        try (FileSystem files = open(release)) {
             return Files.readString(files.getPath(name + ".sql"));
         }
+    }
+
+    private static FileSystem open(String release) throws Exception {
+        return FileSystems.newFileSystem(
+                Path.of("../../core/outbox-client/src/test/resources/schema-" + release + ".zip"));
     }
 }

@@ -99,6 +99,7 @@ class LogVerbTest {
     @Test
     void discardTakesFiltersWithoutIds(Stack stack) throws Exception {
         configure(stack, stack.bootstrapServers());
+        run(0, "db migrate");
         List.of("operations", "events.retry").forEach(topic -> stack.createTopic(topic, 1));
         String topic = stack.createTopic("events.dlq", 1);
         KafkaConfig kafka = new KafkaConfig(stack.bootstrapServers(), Map.of());
@@ -151,6 +152,7 @@ class LogVerbTest {
     @Test
     void keyThatIsDeadForTwoTenantsNeedsTenant(Stack stack) throws Exception {
         configure(stack, stack.bootstrapServers());
+        run(0, "db migrate");
         List.of("operations", "events.retry").forEach(topic -> stack.createTopic(topic, 1));
         String topic = stack.createTopic("events.dlq", 1);
         KafkaConfig kafka = new KafkaConfig(stack.bootstrapServers(), Map.of());
