@@ -41,6 +41,9 @@ BEGIN
 END
 $sql$;
 
+-- Default privileges may close new functions to PUBLIC. The paths would then not be stored, and other parts would show the secrets.
+GRANT EXECUTE ON FUNCTION ${schema}.declare_secret(text, text, text, boolean) TO PUBLIC;
+
 -- Removes a path. Returns false if it was not stored.
 CREATE OR REPLACE FUNCTION ${schema}.forget_secret(kind text, pattern text, path text) RETURNS boolean
     LANGUAGE plpgsql VOLATILE SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $sql$

@@ -28,7 +28,7 @@ class RepeatableFilesTest {
             "0162ceeb3f9b",
             "61853cbff7a1",
             "ef554b236413",
-            "9e2fae7368da");
+            "b9592125f4ec");
 
     @Test
     void changedFileRequiresNewRevision() {
