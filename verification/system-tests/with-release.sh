@@ -1,9 +1,10 @@
 #!/bin/sh
 # Tests a rolling upgrade from a release to this working tree. Takes a few minutes and needs the Git history.
-#     verification/system-tests/with-release.sh [commit]      by default the last release; docs/run/upgrade.md lists them
+#     verification/system-tests/with-release.sh [commit]      by default the one before this version in docs/run/upgrade.md
 set -e
 cd "$(dirname "$0")/../.."
-release=${1:-06c10a7}
+# The first line of the table is this version.
+release=${1:-$(sed -n '/^## Releases/,$p' docs/run/upgrade.md | grep '^| [0-9]' | sed -n '2s/.*`\(.*\)`.*/\1/p')}
 built=$PWD/verification/system-tests/target/release-$release
 if [ ! -d "$built/cli/target/tailrace/lib" ]; then
     mkdir -p "$built"

@@ -98,6 +98,7 @@ final class ReleasedJson {
         once("commands requeue", "--dry-run", COMMAND);
         once("end-lease", "--dry-run", COMMAND);
         once("commands cancel", COMMAND);
+        once("commands release", ConfigFile.read(config).source().name());
         once("commands purge", "--dry-run", "--older-than", "1d");
     }
 

@@ -39,7 +39,9 @@ class UpgradeTest {
 
     static final int FIFTH_RELEASE = 22;
 
-    private static final int LATEST_RELEASE = 23;
+    private static final int SIXTH_RELEASE = 23;
+
+    private static final int LATEST_RELEASE = 25;
 
     /** The first release of each schema version. */
     private static final Map<Integer, String> RELEASES = Map.of(
@@ -53,8 +55,10 @@ class UpgradeTest {
             "0.4.0",
             FIFTH_RELEASE,
             "0.5.0",
+            SIXTH_RELEASE,
+            "0.6.0",
             LATEST_RELEASE,
-            "0.6.0");
+            "0.8.0");
 
     /** The files of release 0.1.0, in their order. */
     private static final List<String> FIRST_FILES = List.of(
@@ -106,7 +110,10 @@ class UpgradeTest {
         "ALL, 22, true",
         "INBOX, 23, false",
         "ALL, 23, false",
-        "ALL, 23, true"
+        "ALL, 23, true",
+        "INBOX, 25, false",
+        "ALL, 25, false",
+        "ALL, 25, true"
     })
     void upgradedSchemaEqualsFreshSchema(Scope scope, int version, boolean partitioned, Stack stack) throws Exception {
         Ownership ownership = SchemaTestDatabase.ownership(stack);
@@ -138,7 +145,18 @@ class UpgradeTest {
 
     @ParameterizedTest
     @Tag("long")
-    @CsvSource({"ALL, 11", "ALL, 13", "ALL, 17", "INBOX, 21", "ALL, 21", "INBOX, 22", "ALL, 22", "INBOX, 23", "ALL, 23"
+    @CsvSource({
+        "ALL, 11",
+        "ALL, 13",
+        "ALL, 17",
+        "INBOX, 21",
+        "ALL, 21",
+        "INBOX, 22",
+        "ALL, 22",
+        "INBOX, 23",
+        "ALL, 23",
+        "INBOX, 25",
+        "ALL, 25"
     })
     void scriptOfTheTablesUpgradesToTheFreshSchema(Scope scope, int version, Stack stack) throws Exception {
         try (Connection connection = stack.connect()) {
@@ -197,10 +215,9 @@ class UpgradeTest {
                 .isEqualTo("IGNORED");
     }
 
-    /** These releases have the same tables, and differ in the revision of their repeatable files. */
     @ParameterizedTest
-    @ValueSource(strings = {"0.6.0", "0.7.0"})
-    void releasedFilesChangeOnlyWithHigherRevision(String release) throws IOException {
+    @CsvSource({"0.6.0, 23", "0.7.0, 23", "0.8.0, 25"})
+    void releasedFilesChangeOnlyWithHigherRevision(String release, int version) throws IOException {
         List<MigrationHistory.Entry> released = Pattern.compile("checksum\\) VALUES \\((\\d+), '(\\w+)', '(\\w+)'")
                 .matcher(readReleasedFile(release, Scope.ALL.name()))
                 .results()
@@ -210,8 +227,7 @@ class UpgradeTest {
         int revision = released.get(released.size() - 1).version();
 
         assertThat(Migration.ALL)
-                .filteredOn(file ->
-                        file.version() <= (file.kind() == Migration.Kind.REPEATABLE ? revision : LATEST_RELEASE))
+                .filteredOn(file -> file.version() <= (file.kind() == Migration.Kind.REPEATABLE ? revision : version))
                 .extracting(file -> new MigrationHistory.Entry(file.version(), file.description(), file.checksum()))
                 .as("a change needs a new version, or for a repeatable file a higher Migration.REVISION")
                 .isSubsetOf(released);
@@ -313,7 +329,16 @@ class UpgradeTest {
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {FIRST_RELEASE, SECOND_RELEASE, THIRD_RELEASE, FOURTH_RELEASE, FIFTH_RELEASE, LATEST_RELEASE})
+    @ValueSource(
+            ints = {
+                FIRST_RELEASE,
+                SECOND_RELEASE,
+                THIRD_RELEASE,
+                FOURTH_RELEASE,
+                FIFTH_RELEASE,
+                SIXTH_RELEASE,
+                LATEST_RELEASE
+            })
     void adoptionFindsTheReleaseOfTablesWithoutHistory(int version, Stack stack) throws Exception {
         try (Connection connection = stack.connect()) {
             connection.setAutoCommit(false);
@@ -321,14 +346,15 @@ class UpgradeTest {
             connection.setAutoCommit(true);
             String versions =
                     "SELECT version, description, checksum FROM tailrace.schema_version WHERE NOT starts_with(description, 'R__')"
-                            + " AND version NOT IN (2, 3, 5, 9, 10, 23)";
+                            + " AND version NOT IN (2, 3, 5, 9, 10, 23, 25)";
             List<String> history = SchemaTestDatabase.rows(connection, versions);
             stack.execute("TRUNCATE tailrace.schema_version");
 
             new CopyAdoption(connection, TableNames.DEFAULT, SchemaTestDatabase.ownership(stack))
                     .restoreHistory(line -> {});
 
-            // The query omits the versions that have no file any more, and 23, whose work version 25 repeats.
+            // The query omits the versions that have no file any more, and those without a table, whose work the
+            // migration repeats.
             assertThat(SchemaTestDatabase.rows(connection, versions)).containsExactlyInAnyOrderElementsOf(history);
             assertThat(SchemaTestDatabase.migrate(stack).changed()).isTrue();
             assertThat(SchemaTestDatabase.differences(stack)).isEmpty();

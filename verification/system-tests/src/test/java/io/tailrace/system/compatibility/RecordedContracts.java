@@ -79,9 +79,20 @@ final class RecordedContracts {
         awaitDelivered("json", "1", "1.5");
     }
 
-    void assertNewEventsAreChecked() throws SQLException {
-        // The recorded dead letters did not stop their keys, and still do not. The new ones do, so they come last.
+    /** @param areKeysStopped whether the recorded dead letters stopped their keys, which an upgrade must not change */
+    void assertNewEventsAreChecked(boolean areKeysStopped) throws SQLException {
         insertInEachFormat("2");
+        if (areKeysStopped) {
+            for (String key : List.of("avro", "proto")) {
+                await("the event behind the dead letter of " + key)
+                        .atMost(TIMEOUT)
+                        .untilAsserted(() -> assertThat(pipeline.run("keys -o json"))
+                                .containsPattern("\"" + key + "\"[^}]*\"behind\" : 1"));
+                awaitDelivered(key, "1");
+                pipeline.run("dlq skip --channel events --key " + key);
+            }
+        }
+        // The new dead letters stop their keys, so they come last.
         insertInEachFormat("true");
         awaitDelivered("json", "1", "1.5", "2");
         awaitDelivered("avro", "1", "2");

@@ -63,6 +63,9 @@ class RecordedInstallationTest {
     @TempDir
     Path directory;
 
+    /** The minor version of the restored release. */
+    private int minor;
+
     @ParameterizedTest
     @CsvSource({"installation-0.1.0.zip.gz, accept", "installation-0.2.0.zip.gz, refuse"})
     void migrationAsksOnceAboutUnsignedMessagesAndNoRowIsLost(String recorded, String answer, Stack stack)
@@ -119,8 +122,8 @@ class RecordedInstallationTest {
         try (ArchivedInstallation installation = restore("installation-0.4.0.zip.gz", stack);
                 TestPipeline pipeline = TestPipeline.migrated(stack, installation.settings())) {
             TestApplication app = TestApplication.attach(stack);
-            RecordedErasure erasure = finishAllFeatures(
-                    app, pipeline, handlers(PAUSED, MISSING, RecordedFeatures.LIMITED), false, () -> {});
+            RecordedErasure erasure =
+                    finishAllFeatures(app, pipeline, handlers(PAUSED, MISSING, RecordedFeatures.LIMITED), () -> {});
             assertResults(app, installation, pipeline);
             erasure.assertNewSubscriptionSkipsErasedEvents();
         }
@@ -132,7 +135,7 @@ class RecordedInstallationTest {
         try (ArchivedInstallation installation = restore("installation-0.5.0.zip.gz", stack);
                 TestPipeline pipeline = TestPipeline.migrated(stack, installation.settings())) {
             TestApplication app = TestApplication.attach(stack);
-            finishTenantsOutcomesAndChanges(app, installation, pipeline, () -> {});
+            finishTenantsOutcomesAndChanges(app, installation, pipeline, allHandlers(), () -> {});
         }
     }
 
@@ -142,14 +145,40 @@ class RecordedInstallationTest {
     void cancelledEventAndLostRequestFreeTheirKeys(String recorded, Stack stack) throws Exception {
         try (ArchivedInstallation installation = restore(recorded, stack);
                 TestPipeline pipeline = TestPipeline.migrated(stack, installation.settings())) {
-            TestApplication app = TestApplication.attach(stack);
-            RecordedInterventions interventions = new RecordedInterventions(app, pipeline);
-            interventions.prepare();
-            finishTenantsOutcomesAndChanges(app, installation, pipeline, () -> {
-                interventions.assertKeyContinuesWithoutCancelledEvent();
-                interventions.assertLostRequestBlocksItsKeyUntilTheLeaseIsEnded();
-            });
+            finishInterventions(installation, pipeline, allHandlers(), () -> {});
         }
+    }
+
+    /** Like {@link #cancelledEventAndLostRequestFreeTheirKeys}, with the features of 0.8.0. */
+    @Test
+    void storedSecretsAndCorrectionsStillApply(Stack stack) throws Exception {
+        try (ArchivedInstallation installation = restore("installation-0.8.0.zip.gz", stack);
+                TestPipeline pipeline = TestPipeline.migrated(stack, installation.settings())) {
+            RecordedSecrets secrets = new RecordedSecrets(pipeline.configure(RecordedSecrets::settingsAfter));
+            finishInterventions(
+                    installation,
+                    pipeline,
+                    allHandlers().add(secrets.handlerAfter()),
+                    secrets::assertCorrectionRunsAndSecretsAreErased);
+        }
+    }
+
+    /**
+     * Finishes and checks the rows of all features that 0.7.0 has.
+     *
+     * @param laterFeatures runs while all parts do
+     */
+    private void finishInterventions(
+            ArchivedInstallation installation, TestPipeline pipeline, Handlers.Builder handlers, Checks laterFeatures)
+            throws Exception {
+        TestApplication app = TestApplication.attach(pipeline.stack());
+        RecordedInterventions interventions = new RecordedInterventions(app, pipeline);
+        interventions.prepare();
+        finishTenantsOutcomesAndChanges(app, installation, pipeline, handlers, () -> {
+            interventions.assertKeyContinuesWithoutCancelledEvent();
+            interventions.assertLostRequestBlocksItsKeyUntilTheLeaseIsEnded();
+            laterFeatures.run();
+        });
     }
 
     /**
@@ -158,7 +187,11 @@ class RecordedInstallationTest {
      * @param laterFeatures runs while all parts do
      */
     private void finishTenantsOutcomesAndChanges(
-            TestApplication app, ArchivedInstallation installation, TestPipeline pipeline, Checks laterFeatures)
+            TestApplication app,
+            ArchivedInstallation installation,
+            TestPipeline pipeline,
+            Handlers.Builder handlers,
+            Checks laterFeatures)
             throws Exception {
         RecordedChanges changes = new RecordedChanges(pipeline.configure(RecordedChanges::settingsAfter));
         RecordedTenants tenants = new RecordedTenants(app, pipeline);
@@ -166,9 +199,8 @@ class RecordedInstallationTest {
         List<String> starts = changes.starts();
         tenants.assertRepeatsFindEachTenantsCommand();
         outcomes.assertRunsWithoutAttemptAreKnown();
-        Handlers.Builder handlers = handlers(PAUSED, MISSING, RecordedFeatures.LIMITED, RecordedInterventions.RENDER)
-                .add(changes.handlerAfter());
-        RecordedErasure erasure = finishAllFeatures(app, pipeline, handlers, true, () -> {
+        handlers.add(changes.handlerAfter());
+        RecordedErasure erasure = finishAllFeatures(app, pipeline, handlers, () -> {
             changes.assertRenamedSubscriptionContinues(starts);
             tenants.assertPausedTenantRunsOnlyAfterResume();
             outcomes.assertDeathInsertsOneCommand();
@@ -188,11 +220,7 @@ class RecordedInstallationTest {
      * @param laterFeatures runs while all parts do
      */
     private RecordedErasure finishAllFeatures(
-            TestApplication app,
-            TestPipeline pipeline,
-            Handlers.Builder handlers,
-            boolean hasDigests,
-            Checks laterFeatures)
+            TestApplication app, TestPipeline pipeline, Handlers.Builder handlers, Checks laterFeatures)
             throws Exception {
         RecordedFeatures features = new RecordedFeatures(app, pipeline.configure(RecordedFeatures::settings));
         RecordedInbound inbound = new RecordedInbound(app, pipeline.configure(RecordedInbound::settings));
@@ -210,10 +238,10 @@ class RecordedInstallationTest {
         try (CommandExecutor executor = pipeline.newExecutor(handlers.build())) {
             executor.start();
             contracts.assertViolationsCanBeReadAndReplayed();
-            contracts.assertNewEventsAreChecked();
+            contracts.assertNewEventsAreChecked(minor >= 8);
             erasure.assertKeysContinueWithoutErasedRows();
             inbound.assertReadingContinuesAtStoredPositions();
-            inbound.assertRepeatsMatchStoredIds(hasDigests);
+            inbound.assertRepeatsMatchStoredIds(minor >= 5);
             deduplication.assertEachRunsOnce();
             erasure.assertNothingCameBack();
             laterFeatures.run();
@@ -241,6 +269,7 @@ class RecordedInstallationTest {
     }
 
     private ArchivedInstallation restore(String recorded, Stack stack) throws Exception {
+        minor = Integer.parseInt(recorded.split("[.]", -1)[1]);
         try (InputStream file =
                 Objects.requireNonNull(RecordedInstallationTest.class.getResourceAsStream("/" + recorded))) {
             ArchivedInstallation installation = ArchivedInstallation.restore(file, stack, directory);
@@ -384,6 +413,7 @@ class RecordedInstallationTest {
             RecordedTenants tenants = new RecordedTenants(app, pipeline);
             RecordedInterventions interventions =
                     new RecordedInterventions(app, pipeline.configure(endpoint::settings));
+            RecordedSecrets secrets = new RecordedSecrets(pipeline.configure(RecordedSecrets::settingsBefore));
             contracts.writeFiles();
             inbound.constrainOutbox();
             pipeline.configure(contracts::settings).start(PipelineStage.ROUTER, PipelineStage.ENGINE);
@@ -392,6 +422,7 @@ class RecordedInstallationTest {
             tenants.pause();
             try (CommandExecutor executor = pipeline.newExecutor(handlers(PAUSED, RecordedFeatures.LIMITED)
                     .add(changes.handlerBefore())
+                    .add(secrets.handlerBefore())
                     .build())) {
                 new PauseAdmin(pipeline.config().source()).pause(PAUSED, "tester", "stocktaking");
                 executor.start();
@@ -404,6 +435,7 @@ class RecordedInstallationTest {
                 new RecordedOutcomes(app, pipeline).create();
                 changes.create();
                 interventions.create();
+                secrets.create(directory);
                 features.create();
             }
             changes.renameAndGrow();
@@ -510,6 +542,10 @@ class RecordedInstallationTest {
 
     private static CommandExecutor executor(TestPipeline pipeline, String... aliases) {
         return pipeline.newExecutor(handlers(aliases).build());
+    }
+
+    private static Handlers.Builder allHandlers() {
+        return handlers(PAUSED, MISSING, RecordedFeatures.LIMITED, RecordedInterventions.RENDER);
     }
 
     private static Handlers.Builder handlers(String... aliases) {
