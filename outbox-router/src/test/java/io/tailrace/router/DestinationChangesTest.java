@@ -11,8 +11,10 @@ import ch.qos.logback.core.read.ListAppender;
 import io.tailrace.contract.config.RouterConfig;
 import io.tailrace.contract.config.RoutesConfig;
 import io.tailrace.contract.config.RoutesConfig.Rule;
+import io.tailrace.contract.route.OnDeadLetter;
 import io.tailrace.kafka.client.AdminCalls;
-import io.tailrace.kafka.offsets.GroupOffsetInitializer;
+import io.tailrace.kafka.subscription.Enrollment;
+import io.tailrace.kafka.subscription.Enrollments;
 import io.tailrace.kafka.topic.KeyPartitions;
 import io.tailrace.kafka.topic.RecordedDestinations;
 import io.tailrace.router.destination.DestinationRegistry;
@@ -21,6 +23,7 @@ import io.tailrace.testkit.Stack;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.apache.kafka.clients.admin.NewPartitions;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -31,6 +34,8 @@ import org.slf4j.LoggerFactory;
 /** Tests a running router whose destinations or audit feed are deleted or gain partitions. */
 @RealParts
 class DestinationChangesTest {
+
+    private static final String STREAM = "subscription-stream";
 
     @TempDir(cleanup = CleanupMode.ALWAYS)
     Path state;
@@ -85,38 +90,45 @@ class DestinationChangesTest {
 
     @Test
     @Tag("long")
-    void subscribedDestinationGrowsOnlyToMultiples(Stack stack) {
+    void onlyTheStreamIsLimitedToMultiplesOfItsPartitions(Stack stack) {
         Logger logger = (Logger) LoggerFactory.getLogger(DestinationRegistry.class);
         ListAppender<ILoggingEvent> log = new ListAppender<>();
         log.start();
         logger.addAppender(log);
         try (RouterWithTopics shop = new RouterWithTopics(stack, state, true)) {
-            shop.route("sales");
-            shop.route("stock");
-            // A subscription that the router's configuration lacks.
-            new GroupOffsetInitializer(
-                            shop.admin, shop.config, shop.config.namespace().executorGroup("billing", "shop"))
-                    .ensureOffsets(List.of(shop.topic("sales")));
+            shop.input.source =
+                    shop.config.namespace().source(shop.config.source().name());
+            Enrollments enrollments = new Enrollments(shop.config);
+            enrollments.write(
+                    "billing",
+                    new Enrollment("billing", OnDeadLetter.AUTO, Map.of(), List.of(), true, Optional.empty())
+                            .declaring(List.of("sales.*"), OnDeadLetter.AUTO));
+            enrollments.notifyRouters();
+            await("the routers follow the enrollment").atMost(TIMEOUT).until(() -> {
+                shop.route("sales");
+                return new RecordedDestinations(shop.config).read().containsKey(shop.topic(STREAM));
+            });
 
-            assertUsesPartitions(shop, "stock", 4, 4);
-            assertUsesPartitions(shop, "sales", 4, 3);
-            assertUsesPartitions(shop, "sales", 7, 6);
-            assertUsesPartitions(shop, "sales", 9, 6);
-            assertUsesPartitions(shop, "sales", 12, 12);
+            assertUsesPartitions(shop, "sales", 4, 4);
+            assertUsesPartitions(shop, STREAM, 4, 3);
+            assertUsesPartitions(shop, STREAM, 7, 6);
+            assertUsesPartitions(shop, STREAM, 9, 6);
+            assertUsesPartitions(shop, STREAM, 12, 12);
             shop.assertNoThreadFailed();
             assertThat(log.list)
                     .map(ILoggingEvent::getFormattedMessage)
-                    .filteredOn(line -> line.contains(shop.topic("sales") + " now gets events"))
                     .satisfiesExactly(
-                            line -> assertThat(line).contains("6 partitions instead of 3"),
-                            line -> assertThat(line).contains("12 partitions instead of 6"));
+                            line -> assertThat(line).contains("sales now gets events in 4 partitions instead of 3"),
+                            line -> assertThat(line).contains("only 3 get events", "--partitions 6"),
+                            line -> assertThat(line).contains("only 6 get events", "--partitions 12"),
+                            line -> assertThat(line).contains("only 6 get events", "--partitions 12"));
         } finally {
             logger.detachAppender(log);
         }
     }
 
-    private static void assertUsesPartitions(RouterWithTopics shop, String context, int count, int used) {
-        String topic = shop.topic(context);
+    private static void assertUsesPartitions(RouterWithTopics shop, String suffix, int count, int used) {
+        String topic = shop.topic(suffix);
         AdminCalls.await(shop.admin
                 .createPartitions(Map.of(topic, NewPartitions.increaseTo(count)))
                 .all());
@@ -126,7 +138,7 @@ class DestinationChangesTest {
                                 topic, each -> assertThat(each.partitions()).isEqualTo(count)));
         // The router uses the count a moment after it has written the record.
         await().atMost(TIMEOUT)
-                .untilAsserted(() -> assertThat(shop.route(context))
+                .untilAsserted(() -> assertThat(shop.awaitBatch(suffix, shop.send("sales")))
                         .allMatch(record -> record.partition() == KeyPartitions.partitionFor(record.key(), used)));
     }
 }

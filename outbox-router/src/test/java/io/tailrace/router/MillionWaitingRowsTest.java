@@ -48,8 +48,7 @@ class MillionWaitingRowsTest {
     /** The allowed heap growth over an empty router. */
     private static final long MAX_HEAP_GROWTH_MIB = 128;
 
-    private static final Pattern USED_HEAP =
-            Pattern.compile("(?:def new|tenured) generation.*?used (\\d+)K", Pattern.DOTALL);
+    private static final Pattern USED_HEAP = Pattern.compile("total \\d+K, used (\\d+)K");
 
     private final long seed = TestSeed.get();
     private final Random random = new Random(seed);

@@ -27,6 +27,8 @@ final class RouterInputWriter implements AutoCloseable {
     /** Gives the commit times. */
     InstantSource databaseClock = InstantSource.system();
 
+    String source = "shop/shop";
+
     RouterInputWriter(String bootstrapServers, String namespace) {
         this(bootstrapServers, namespace, Map.of(ProducerConfig.TRANSACTIONAL_ID_CONFIG, namespace + ".engine"));
         producer.initTransactions();
@@ -114,7 +116,7 @@ final class RouterInputWriter implements AutoCloseable {
                 .put(HeaderName.CE_SPECVERSION, "1.0")
                 .put(HeaderName.CE_ID, id)
                 .put(HeaderName.CE_TYPE, name)
-                .put(HeaderName.CE_SOURCE, "shop/shop")
+                .put(HeaderName.CE_SOURCE, source)
                 .put(HeaderName.CE_TIME, databaseClock.instant().toString())
                 .putIfPresent(HeaderName.CE_PARTITIONKEY, key)
                 .put(HeaderName.KIND, kind.text())

@@ -111,11 +111,16 @@ final class RouterWithTopics implements AutoCloseable {
 
     /** Sends an event for each key, and returns them as they arrive. */
     List<ConsumerRecord<byte[], byte[]>> route(String context) {
+        return awaitBatch(context, send(context));
+    }
+
+    /** Sends an event for each key, and returns the common prefix of their ids. */
+    String send(String context) {
         String batch = "batch" + written++ + "-";
         for (int key = 0; key < KEYS; key++) {
             input.event(batch + key, context + ".changed", "k" + key);
         }
-        return awaitBatch(context, batch);
+        return batch;
     }
 
     /** Sends a reply for each key that gives a row up, and returns the common prefix of their ids. */
