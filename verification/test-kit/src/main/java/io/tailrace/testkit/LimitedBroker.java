@@ -84,10 +84,13 @@ public final class LimitedBroker implements AutoCloseable {
                         .formatted(PlainLoginModule.class.getName(), user, password));
     }
 
-    /** Admits {@code burst} logins at once, and then {@code perSecond}. Refused logins do not count against the limit. */
+    /**
+     * Admits {@code burst} logins at once, and then {@code perSecond}. Refused logins do not count against the limit. The
+     * login after the first burst is always refused, so that clients on a slow machine meet the limit too.
+     */
     public LimitedBroker limitLogins(int perSecond, int burst) {
         LoginRate rate = new LoginRate(perSecond, burst);
-        return refuseLogins(any -> !rate.tryAdmit());
+        return refuseLogins(number -> number == burst + 1 || !rate.tryAdmit());
     }
 
     /** Replaces the limit on logins by a condition on their number, which counts from 1 after this call. */

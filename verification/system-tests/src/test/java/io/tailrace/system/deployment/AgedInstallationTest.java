@@ -19,6 +19,7 @@ import java.nio.ByteBuffer;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -27,6 +28,7 @@ import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.Producer;
+import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.config.ConfigResource;
 import org.junit.jupiter.api.Tag;
@@ -153,10 +155,19 @@ class AgedInstallationTest {
         }
     }
 
-    /** At each step, stores each sample and deletes it again. */
+    /**
+     * At each step, stores each sample and deletes it again. The transaction holds the broker's cleaner back. After a pass
+     * in between, it could leave the last days alone, as too little to compact.
+     */
     private static void writeStoredRows(TestPipeline pipeline, Samples samples) {
         Instant first = Instant.now().minus(STEP.multipliedBy(STEPS));
-        try (Producer<byte[], byte[]> producer = producer(pipeline)) {
+        Map<String, Object> settings =
+                new HashMap<>(ClientSettings.producer(pipeline.config().kafka()));
+        settings.put(ProducerConfig.TRANSACTIONAL_ID_CONFIG, pipeline.stack().namespace() + ".history");
+        settings.put(ProducerConfig.TRANSACTION_TIMEOUT_CONFIG, (int) TIMEOUT.toMillis());
+        try (Producer<byte[], byte[]> producer = KafkaClients.producer(settings)) {
+            producer.initTransactions();
+            producer.beginTransaction();
             for (int step = 0; step < STEPS; step++) {
                 long time = first.plus(STEP.multipliedBy(step)).toEpochMilli();
                 for (ConsumerRecord<byte[], byte[]> sample : samples.stored()) {
@@ -176,12 +187,14 @@ class AgedInstallationTest {
                 AdminCalls.await(producer.send(
                         new ProducerRecord<>(topic, 0, samples.stored().get(0).key(), null)));
             }
+            producer.commitTransaction();
         }
     }
 
     private static void writeActions(TestPipeline pipeline, Samples samples) {
         String topic = pipeline.topics().operations();
-        try (Producer<byte[], byte[]> producer = producer(pipeline)) {
+        try (Producer<byte[], byte[]> producer =
+                KafkaClients.producer(ClientSettings.producer(pipeline.config().kafka()))) {
             for (int n = 0; n < ACTIONS; n++) {
                 for (ConsumerRecord<byte[], byte[]> sample : samples.actions()) {
                     var _ = producer.send(new ProducerRecord<>(
@@ -230,9 +243,5 @@ class AgedInstallationTest {
                 .map(TopicSpec::name)
                 .filter(name -> !name.endsWith("-past-changelog"))
                 .toList();
-    }
-
-    private static Producer<byte[], byte[]> producer(TestPipeline pipeline) {
-        return KafkaClients.producer(ClientSettings.producer(pipeline.config().kafka()));
     }
 }
