@@ -6,7 +6,7 @@
 
   <groupId>io.tailrace</groupId>
   <artifactId>tailrace</artifactId>
-  <version>0.8.0-SNAPSHOT</version>
+  <version>0.8.0</version>
   <packaging>pom</packaging>
 
   <name>Tailrace</name>
