@@ -80,7 +80,7 @@ services:
 
   # Creates the schema, publication, slot and source row, then exits. Builds the image for the three parts too.
   migrate:
-    image: tailrace:0.8.0
+    image: tailrace:0.9.0-SNAPSHOT
     build: .
     command: ["db", "migrate", "--config", "/etc/tailrace/tailrace.yml"]
     environment:
@@ -95,7 +95,7 @@ services:
         condition: service_healthy
 
   engine:
-    image: tailrace:0.8.0
+    image: tailrace:0.9.0-SNAPSHOT
     pull_policy: never
     command: ["run", "engine", "--config", "/etc/tailrace/tailrace.yml"]
     environment:
@@ -118,7 +118,7 @@ services:
     stop_grace_period: 30s
 
   router:
-    image: tailrace:0.8.0
+    image: tailrace:0.9.0-SNAPSHOT
     pull_policy: never
     command: ["run", "router", "--config", "/etc/tailrace/tailrace.yml"]
     environment:
@@ -143,7 +143,7 @@ services:
     stop_grace_period: 30s
 
   executor:
-    image: tailrace:0.8.0
+    image: tailrace:0.9.0-SNAPSHOT
     pull_policy: never
     command: ["run", "executor", "--config", "/etc/tailrace/tailrace.yml"]
     environment:

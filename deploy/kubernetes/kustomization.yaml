@@ -7,7 +7,7 @@ images:
   # Set the name and tag of your image.
   - name: tailrace
     newName: tailrace
-    newTag: 0.8.0
+    newTag: 0.9.0-SNAPSHOT
 
 # components:
 #   - monitoring    # needs the Prometheus Operator

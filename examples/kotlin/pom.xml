@@ -21,7 +21,7 @@
     <dependency>
       <groupId>io.tailrace</groupId>
       <artifactId>tailrace-spring-boot-starter-executor</artifactId>
-      <version>0.8.0</version>
+      <version>0.9.0-SNAPSHOT</version>
     </dependency>
     <dependency>
       <groupId>org.springframework.boot</groupId>
@@ -42,7 +42,7 @@
     <dependency>
       <groupId>io.tailrace</groupId>
       <artifactId>tailrace-spring-boot-starter-test</artifactId>
-      <version>0.8.0</version>
+      <version>0.9.0-SNAPSHOT</version>
       <scope>test</scope>
     </dependency>
     <dependency>

@@ -14,7 +14,7 @@
     <dependency>
       <groupId>io.tailrace</groupId>
       <artifactId>tailrace-runtime</artifactId>
-      <version>0.8.0</version>
+      <version>0.9.0-SNAPSHOT</version>
     </dependency>
   </dependencies>
 

@@ -9,7 +9,7 @@
     <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <maven.compiler.parameters>true</maven.compiler.parameters>
-    <tailrace.version>0.8.0</tailrace.version>
+    <tailrace.version>0.9.0-SNAPSHOT</tailrace.version>
     <boot.version>4.2.1</boot.version>
   </properties>
 

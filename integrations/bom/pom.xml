@@ -7,7 +7,7 @@
   <!-- No parent, because importing this file would also import the parent's versions of other libraries. -->
   <groupId>io.tailrace</groupId>
   <artifactId>tailrace-bom</artifactId>
-  <version>0.8.0</version>
+  <version>0.9.0-SNAPSHOT</version>
   <packaging>pom</packaging>
 
   <name>Tailrace :: bom</name>

@@ -14,7 +14,7 @@
 
   <properties>
     <java.version>25</java.version>
-    <tailrace.version>0.8.0</tailrace.version>
+    <tailrace.version>0.9.0-SNAPSHOT</tailrace.version>
   </properties>
 
   <dependencyManagement>
