@@ -36,8 +36,8 @@ final class LostHistory {
 
     /**
      * Records the versions up to the first whose tables are missing. That finds the dump's release, because the first
-     * version of each release adds a table. Version 23 does not, but version 25 repeats its work, and can be applied
-     * twice. The migration then applies the rest, and compares the result.
+     * version of each release adds a table. Version 23 does not, but version 25 repeats its work. Versions 25 and 26
+     * can be applied twice. The migration then applies the rest, and compares the result.
      */
     static void restore(Connection connection, SqlTemplate template, SchemaShape actual) throws SQLException {
         int lastWithTable = Migration.ALL.stream()

@@ -26,7 +26,7 @@ record Migration(Kind kind, int version, String description, Scope part, List<St
     }
 
     /** Rises with every change to a repeatable file. A build never replaces a file that was applied with a higher revision. */
-    static final int REVISION = 12;
+    static final int REVISION = 13;
 
     private static final Migration INBOX = versioned(1, "inbox", Scope.INBOX, "delivery");
 
@@ -137,6 +137,7 @@ record Migration(Kind kind, int version, String description, Scope part, List<St
             repeatable("inserts", Scope.ALL),
             versioned(25, "outbox_checks", Scope.ALL),
             versioned(25, "command_checks", Scope.ALL),
+            versioned(26, "replay_of_duplicates", Scope.ALL),
             repeatable("triggers", Scope.ALL),
             repeatable("inbox_deletions", Scope.ALL),
             // Must stay last, because parts take its function for the end of the migration.

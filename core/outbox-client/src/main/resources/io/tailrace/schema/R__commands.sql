@@ -212,8 +212,8 @@ CREATE OR REPLACE FUNCTION ${schema}.paired_dedup_key(p_key text) RETURNS text
 $sql$;
 
 -- Replays a dead command: makes it pending at its old place and resets its attempts. Keeps last_error and reason. Returns DUPLICATE
--- if another pending command of its tenant has its dedup_key. So it does for the other key of the pair, unless the dead command
--- stops its key, because that successor then cannot do the work instead.
+-- if another pending command of its tenant has its dedup_key, or the other key of the pair. But a command that waits behind the dead
+-- one cannot do the work instead, so then both run, and the dead command gives up a dedup_key that they share.
 CREATE OR REPLACE FUNCTION ${schema}.requeue_command(id uuid) RETURNS text
     LANGUAGE plpgsql VOLATILE SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $sql$
 #variable_conflict use_column
@@ -221,6 +221,7 @@ DECLARE
     hidden text[] := ${schema}.hide_plans();
     taken record;
     command ${command}%ROWTYPE;
+    duplicate uuid;
 BEGIN
     IF hidden IS NOT NULL THEN
         RETURN ${schema}.restore_plans(hidden, ${schema}.requeue_command(requeue_command.id));
@@ -239,16 +240,28 @@ BEGIN
     IF command.place IS NULL THEN
         PERFORM ${schema}.check_row(command, command.command_name, NULL, ${command_name_text}, ${schema_text}, ${command_name_text});
     END IF;
-    -- A request that committed after the command died must not cancel the replay.
-    DELETE FROM ${schema}.cancel_request r WHERE r.id = requeue_command.id;
-    UPDATE ${command} c SET status = 'PENDING', turn = c.turn + 1, attempts = 0, not_before = clock_timestamp(), hold = NULL,
-            claim_token = NULL, claimed_until = NULL, announced_at = NULL, completed_at = NULL, halts = false
-        WHERE c.id = requeue_command.id RETURNING c.* INTO command;
-    PERFORM ${schema}.emit_control('requeue', command);
-    RETURN 'OK';
-EXCEPTION
-    WHEN unique_violation THEN
-        RETURN 'DUPLICATE';
+    -- The UPDATE waits for an open transaction that has inserted a duplicate. Only a second look can see that row.
+    FOR look IN 1 .. 2 LOOP
+        IF command.dedup_key IS NOT NULL AND command.halts THEN
+            duplicate := ${schema}.pending_command(command.dedup_key, concat(command.tenant_id));
+            IF EXISTS (SELECT FROM ${command} c WHERE c.id = duplicate AND c.ordering_key = command.ordering_key) THEN
+                command.dedup_key := NULL;
+            END IF;
+        END IF;
+        BEGIN
+            -- A request that committed after the command died must not cancel the replay.
+            DELETE FROM ${schema}.cancel_request r WHERE r.id = requeue_command.id;
+            UPDATE ${command} c SET status = 'PENDING', turn = c.turn + 1, attempts = 0, not_before = clock_timestamp(), hold = NULL,
+                    claim_token = NULL, claimed_until = NULL, announced_at = NULL, completed_at = NULL, halts = false,
+                    dedup_key = command.dedup_key
+                WHERE c.id = requeue_command.id RETURNING c.* INTO command;
+            PERFORM ${schema}.emit_control('requeue', command);
+            RETURN 'OK';
+        EXCEPTION WHEN unique_violation THEN
+            NULL;
+        END;
+    END LOOP;
+    RETURN 'DUPLICATE';
 END
 $sql$;
 
@@ -503,12 +516,6 @@ BEGIN
             ELSIF free_key IS NULL THEN
                 PERFORM pg_sleep(0.01);
                 CONTINUE;
-            ELSIF pending IS NULL AND (SELECT c.halts AND ${schema}.plain_dedup_key(c.dedup_key) = ${schema}.plain_dedup_key(free_key)
-                    FROM ${command} c
-                    WHERE c.ordering_key = schedule_command.ordering_key AND c.place IS NOT NULL AND c.status IN ('PENDING', 'DEAD')
-                        AND (c.status = 'PENDING' OR c.halts) ORDER BY c.place LIMIT 1) THEN
-                -- The dead command that stops the ordering key needs its dedup_key for its replay.
-                free_key := ${schema}.paired_dedup_key(free_key);
             END IF;
         ELSIF former_key IS NOT NULL THEN
             pending := ${schema}.pending_command(former_key);

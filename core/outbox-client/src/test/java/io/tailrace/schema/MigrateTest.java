@@ -94,6 +94,7 @@ class MigrateTest {
                         "applied R inserts",
                         "applied V025 outbox_checks",
                         "applied V025 command_checks",
+                        "applied V026 replay_of_duplicates",
                         "applied R triggers",
                         "applied R inbox_deletions",
                         "applied R version",

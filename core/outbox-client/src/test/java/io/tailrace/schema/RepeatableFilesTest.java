@@ -28,7 +28,8 @@ class RepeatableFilesTest {
             "0162ceeb3f9b",
             "61853cbff7a1",
             "ef554b236413",
-            "b9592125f4ec");
+            "b9592125f4ec",
+            "b0906a179d90");
 
     @Test
     void changedFileRequiresNewRevision() {

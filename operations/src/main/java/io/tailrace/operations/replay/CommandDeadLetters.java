@@ -9,6 +9,7 @@ import io.tailrace.operations.SyncProducer;
 import io.tailrace.operations.deadletter.DeadLetter;
 import io.tailrace.operations.deadletter.DeadLetterFilter;
 import io.tailrace.operations.deadletter.DeadLetterReader;
+import io.tailrace.operations.replay.DeadCommandReader.RowStatus;
 import io.tailrace.operations.replay.DeadLetterTransactions.PlannedWrite;
 import io.tailrace.operations.replay.Replay.ActionReport;
 import io.tailrace.operations.replay.Replay.Completion;
@@ -313,9 +314,9 @@ final class CommandDeadLetters {
                 : Sql.first(connection, conditional, row -> row.getString(1), failure, id)
                         .orElse("RUNNING");
         return switch (RowActions.ActionResult.valueOf(result)) {
-            case OK -> evaluated.withOutcome(Outcome.REPLAYED);
-            case RUNNING -> evaluated.withOutcome(Outcome.RUNNING);
-            case DUPLICATE -> evaluated.withOutcome(Outcome.DUPLICATE);
+            case OK -> new LetterResult(evaluated.letter(), Outcome.REPLAYED, "", evaluated.newer());
+            case RUNNING -> new LetterResult(evaluated.letter(), Outcome.RUNNING, "", evaluated.newer());
+            case DUPLICATE -> evaluated.asDuplicateOf(rows.duplicateOf(connection, id));
             // The row has changed since it was read.
             default -> finish(evaluate(List.of(evaluated.letter())).get(0));
         };
@@ -341,10 +342,10 @@ final class CommandDeadLetters {
     }
 
     private List<LetterResult> evaluate(List<DeadLetter> letters) {
-        Map<UUID, CommandRowStatus> statuses = rows.statuses(letters);
+        Map<UUID, RowStatus> statuses = rows.statuses(letters);
         Set<String> validByNow = rows.validByNow(letters);
         return letters.stream()
-                .map(letter -> evaluate(letter, letter.uuid().map(statuses::get).orElse(CommandRowStatus.GONE)))
+                .map(letter -> evaluate(letter, letter.uuid().map(statuses::get).orElse(RowStatus.GONE)))
                 .map(row -> mayBeRequeued(row)
                                 && row.letter().isInvalidRow()
                                 && !validByNow.contains(row.letter().letterId())
@@ -353,11 +354,11 @@ final class CommandDeadLetters {
                 .toList();
     }
 
-    private LetterResult evaluate(DeadLetter letter, CommandRowStatus status) {
+    private LetterResult evaluate(DeadLetter letter, RowStatus row) {
         if (letter.isControlRecord()) {
             return LetterResult.malformed(letter);
         }
-        return switch (status) {
+        return switch (row.status()) {
             // A missing row proves nothing if the dead letter comes from another database.
             case GONE ->
                 letter.source().equals(config.ceSource())
@@ -366,9 +367,11 @@ final class CommandDeadLetters {
             case COMPLETED -> clearable(letter, "row completed");
             case CANCELLED -> clearable(letter, "row cancelled");
             case PENDING -> new LetterResult(letter, Outcome.ALREADY_REQUEUED);
-            case DEAD -> new LetterResult(letter, Outcome.WOULD_REPLAY);
+            case DEAD ->
+                row.duplicate().isPresent()
+                        ? new LetterResult(letter, Outcome.DUPLICATE).asDuplicateOf(row.duplicate())
+                        : new LetterResult(letter, Outcome.WOULD_REPLAY);
             case DEAD_AND_TAKEN -> new LetterResult(letter, Outcome.RUNNING);
-            case DEAD_AND_FOLLOWED -> new LetterResult(letter, Outcome.DUPLICATE);
         };
     }
 

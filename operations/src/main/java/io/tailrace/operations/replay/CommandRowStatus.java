@@ -7,10 +7,7 @@ enum CommandRowStatus {
     PENDING,
     COMPLETED,
     CANCELLED,
-    /** Dead and replayable. */
     DEAD,
     /** Dead and locked by another transaction. */
-    DEAD_AND_TAKEN,
-    /** Dead, and a newer pending command has the same dedup key. */
-    DEAD_AND_FOLLOWED
+    DEAD_AND_TAKEN
 }

@@ -9,9 +9,11 @@ import io.tailrace.operations.replay.Replay.NewerCount;
 import io.tailrace.postgres.Sql;
 import io.tailrace.postgres.format.HeadersColumn;
 import java.sql.Array;
+import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.stream.Collectors;
@@ -29,12 +31,16 @@ final class DeadCommandReader {
                 WHEN c.status <> 'DEAD' THEN c.status
                 WHEN c.xmax IN (SELECT l.transactionid FROM pg_locks l WHERE l.transactionid IS NOT NULL AND l.granted)
                     THEN 'DEAD_AND_TAKEN'
-                WHEN EXISTS (SELECT FROM unnest(ARRAY['', 'tailrace.next:']) n (prefix), ${commands} p
-                        WHERE ${has_same_key} AND p.status = 'PENDING' AND p.dedup_key IS NOT NULL
-                            AND (NOT c.halts OR starts_with(c.dedup_key, 'tailrace.next:') = (n.prefix <> '')))
-                    THEN 'DEAD_AND_FOLLOWED'
-                ELSE 'DEAD' END
+                ELSE 'DEAD' END, ${duplicate}
             FROM ${commands} c WHERE c.id = ANY (?)""";
+
+    /** The pending command for which {@code requeue_command} refuses the command {@code c}. */
+    private static final String DUPLICATE = """
+            (SELECT p.id FROM unnest(ARRAY['', 'tailrace.next:']) n (prefix), ${commands} p
+                WHERE ${has_same_key} AND p.status = 'PENDING' AND p.dedup_key IS NOT NULL
+                    AND (NOT c.halts OR starts_with(c.dedup_key, 'tailrace.next:') = (n.prefix <> '')
+                        AND p.ordering_key IS DISTINCT FROM c.ordering_key)
+                LIMIT 1)""";
 
     private static final String SELECT_NAMES_AND_HEADERS =
             "SELECT id, command_name, left(headers::text, ?) FROM ${commands} WHERE id = ANY (?)";
@@ -64,6 +70,11 @@ final class DeadCommandReader {
 
     private static final String QUERY_CANCELED = "57014";
 
+    /** @param duplicate the pending command that prevents the replay of a dead one */
+    record RowStatus(CommandRowStatus status, Optional<UUID> duplicate) {
+        static final RowStatus GONE = new RowStatus(CommandRowStatus.GONE, Optional.empty());
+    }
+
     private final OperatorDatabase database;
     private final NamedSql sql;
 
@@ -73,18 +84,28 @@ final class DeadCommandReader {
     }
 
     /** Returns the status by row id. Deleted rows are omitted. */
-    Map<UUID, CommandRowStatus> statuses(List<DeadLetter> letters) {
-        Object[] ids =
-                letters.stream().flatMap(letter -> letter.uuid().stream()).toArray();
-        if (ids.length == 0) {
-            return Map.of();
-        }
-        return database.read("reading commands", connection -> {
-            Array idArray = connection.createArrayOf("uuid", ids);
-            String statuses = sql.with("has_same_key", hasSameKey()).fill(SELECT_STATUSES);
-            return Sql.map(
-                    connection, statuses, UUID.class, row -> CommandRowStatus.valueOf(row.getString(2)), idArray);
-        });
+    Map<UUID, RowStatus> statuses(List<DeadLetter> letters) {
+        List<UUID> ids =
+                letters.stream().flatMap(letter -> letter.uuid().stream()).toList();
+        return ids.isEmpty() ? Map.of() : database.read("reading commands", connection -> statuses(connection, ids));
+    }
+
+    /** Returns the pending command for which a replay was just refused, unless that command has finished since. */
+    Optional<UUID> duplicateOf(Connection connection, UUID id) throws SQLException {
+        return statuses(connection, List.of(id))
+                .getOrDefault(id, RowStatus.GONE)
+                .duplicate();
+    }
+
+    private Map<UUID, RowStatus> statuses(Connection connection, List<UUID> ids) throws SQLException {
+        String duplicate = sql.with("has_same_key", hasSameKey()).fill(DUPLICATE);
+        return Sql.map(
+                connection,
+                sql.with("duplicate", duplicate).fill(SELECT_STATUSES),
+                UUID.class,
+                row -> new RowStatus(
+                        CommandRowStatus.valueOf(row.getString(2)), Optional.ofNullable(row.getObject(3, UUID.class))),
+                connection.createArrayOf("uuid", ids.toArray()));
     }
 
     /** Returns the condition in the form that the table's unique index serves. */

@@ -2,12 +2,14 @@ package io.tailrace.operations.replay;
 
 import io.tailrace.contract.header.Received;
 import io.tailrace.operations.deadletter.DeadLetter;
+import io.tailrace.operations.work.RowActions;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.UUID;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
@@ -88,7 +90,7 @@ public final class Replay {
         NOT_DEAD(false),
         /** Unchanged: the row is in no configured database. */
         NOT_FOUND(false),
-        /** Unchanged: a newer pending command has the same dedup key and must be cancelled first. */
+        /** Unchanged: a pending command has the same dedup key, and does not wait behind the dead one. */
         DUPLICATE(false),
         /** Unchanged: the payload was omitted, for its size or its secrets, and cannot be restored. */
         PAYLOAD_OMITTED(false),
@@ -177,6 +179,11 @@ public final class Replay {
 
         LetterResult withOutcome(Outcome other) {
             return new LetterResult(letter, other, because, newer);
+        }
+
+        LetterResult asDuplicateOf(Optional<UUID> pending) {
+            return new LetterResult(
+                    letter, Outcome.DUPLICATE, RowActions.explainDuplicate(letter.rowId(), pending), newer);
         }
 
         static LetterResult unknownSource(DeadLetter letter) {

@@ -39,7 +39,7 @@ public final class RowActions {
         NOT_HALTED,
         /** The key has an earlier row. */
         NOT_HEAD,
-        /** A newer pending command has the same dedup key. */
+        /** A pending command has the same dedup key, and does not wait behind the dead one. */
         DUPLICATE;
 
         /** Returns the name in lower case with hyphens. */
@@ -176,6 +176,16 @@ public final class RowActions {
     /** Makes a dead command pending and resets its attempts. */
     public ActionResult requeue(UUID id) throws SQLException {
         return call("requeue_command", id);
+    }
+
+    /**
+     * Returns the cause of {@link ActionResult#DUPLICATE} and its remedies. The discard comes first, because it frees a
+     * stopped key even if the pending command is stuck too.
+     */
+    public static String explainDuplicate(String deadId, Optional<UUID> pending) {
+        return ("%s has the same dedup key; if it does this command's work too, run tailrace dlq discard %s to let the"
+                        + " key continue, or else replay again once it has run or is cancelled")
+                .formatted(pending.map(id -> "the pending command " + id).orElse("a pending command"), deadId);
     }
 
     /** Lets a stopped key continue past its dead command. */

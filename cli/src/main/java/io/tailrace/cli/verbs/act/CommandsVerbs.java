@@ -66,6 +66,9 @@ public final class CommandsVerbs extends Verb.Group {
         @Mixin
         final OperatorOptions.WithReason operator = new OperatorOptions.WithReason();
 
+        /** Sentences to print after the outcomes. */
+        final List<String> explanations = new ArrayList<>();
+
         abstract List<UUID> ids(RowActions actions) throws SQLException;
 
         String channelOf(RowActions actions, UUID id) throws SQLException {
@@ -86,6 +89,7 @@ public final class CommandsVerbs extends Verb.Group {
             int exitCode =
                     RowActions.run(loadedConfig.source(), dryRun, actions -> changeAll(loadedConfig, actions, rows));
             print(rows);
+            explanations.forEach(output::printSummary);
             return exitCode;
         }
 
@@ -176,7 +180,6 @@ public final class CommandsVerbs extends Verb.Group {
         private @Nullable String name;
 
         private final List<Cancellation> results = new ArrayList<>();
-        private final List<String> explanations = new ArrayList<>();
 
         @Override
         public Integer call() {
@@ -227,7 +230,6 @@ public final class CommandsVerbs extends Verb.Group {
                 rows.get(i).with("remembered", results.get(i).isRemembered() && !dryRun);
             }
             super.print(rows);
-            explanations.forEach(output::printSummary);
         }
     }
 
@@ -298,7 +300,12 @@ public final class CommandsVerbs extends Verb.Group {
 
         @Override
         ActionResult apply(RowActions actions, String channel, UUID id) throws SQLException {
-            return actions.requeue(id);
+            ActionResult result = actions.requeue(id);
+            if (result == ActionResult.DUPLICATE) {
+                explanations.add("Command %s stays dead: %s."
+                        .formatted(id, RowActions.explainDuplicate(id.toString(), Optional.empty())));
+            }
+            return result;
         }
     }
 

@@ -95,7 +95,8 @@ public record ReplayPreview(
                     case NOT_DEAD -> "the command has changed meanwhile";
                     case NOT_FOUND -> "the row is in no configured database";
                     case DUPLICATE ->
-                        "a pending command has the same dedup key; cancel that one first, or skip or discard this one";
+                        "a pending command has the same dedup key; discard the dead letter if that command does its work,"
+                                + " or else replay it once that command has run or is cancelled";
                     case PAYLOAD_OMITTED -> "the payload cannot be restored; 'dlq replay --dry-run' says why";
                     case STILL_TOO_LARGE -> "raise topics.max-message-bytes";
                     case NEWER_DELIVERED -> "newer rows of the key were or may have been delivered";

@@ -40,7 +40,7 @@ class SchemaCheckTest {
 
     private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
-    private static final Path RELEASED_SCHEMA = Path.of("../../core/outbox-client/src/test/resources/schema-0.7.0.zip");
+    private static final Path RELEASED_SCHEMA = Path.of("../../core/outbox-client/src/test/resources/schema-0.8.0.zip");
 
     @Test
     void refusesReleasedSchemaUntilItIsMigrated(Stack stack) throws Exception {
@@ -112,7 +112,7 @@ class SchemaCheckTest {
     /** Leaves the schema as a migration does that is interrupted before its last file. */
     private static void undoLastFile(Stack stack) throws SQLException {
         stack.execute(
-                "DROP FUNCTION tailrace.schema_25",
+                "DROP FUNCTION tailrace.schema_26",
                 "DELETE FROM tailrace.schema_version WHERE description = 'R__version'");
     }
 

@@ -181,7 +181,7 @@ class CorrectedPayloadTest {
         // A replay that is refused leaves the payload as it was.
         stack.execute(
                 "INSERT INTO tailrace.internal_command (command_name, dedup_key, run_at) VALUES ('remind', 'once', now() + interval '1 day')");
-        assertThat(pipeline.runFailing(correct(id, date(RIGHT)))).contains("duplicate");
+        assertThat(pipeline.runFailing(correct(id, date(RIGHT)))).contains("duplicate", "tailrace dlq discard " + id);
         assertThat(app.queryString("SELECT payload FROM tailrace.internal_command WHERE id = '" + id + "'"))
                 .isEqualTo(date(WRONG));
         stack.execute("SELECT tailrace.cancel_command(id) FROM tailrace.internal_command WHERE run_at > now()");

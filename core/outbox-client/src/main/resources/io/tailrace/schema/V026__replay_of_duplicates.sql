@@ -1,0 +1,2 @@
+-- Changes no table. The version makes parts and verbs refuse a schema whose requeue_command cannot replay a dead command while a
+-- duplicate waits behind it.
