@@ -20,9 +20,8 @@ import org.postgresql.PGConnection;
  * Locks (claims) command or inbox rows and writes (stamps) their outcomes. Every method runs in the transaction of its
  * connection, and only those that say so end it. The SQL functions document their locks. Thread-safe.
  *
- * <p>A completion that a claim finds may not be durable yet: its wait for a standby may have been cancelled, and executors of
- * release 0.7 commit asynchronously. After the verdict {@code SETTLED}, a worker must therefore commit its row lock before the
- * offset advances.
+ * <p>A completion that a claim finds may not be durable yet, because its wait for a standby may have been cancelled. After the
+ * verdict {@code SETTLED}, a worker must therefore commit its row lock before the offset advances.
  */
 public abstract sealed class RowTable permits CommandTable, InboxTable {
 
@@ -97,11 +96,6 @@ public abstract sealed class RowTable permits CommandTable, InboxTable {
      */
     public Claim claim(Connection connection, ClaimRequest request) throws SQLException {
         return claimAfter(new RoundTrip(), connection, request);
-    }
-
-    /** Like {@link #claim}, for a caller that rolls back unless the row is to run. An event is settled only once that is on disk. */
-    public Claim claimForCaller(Connection connection, ClaimRequest request) throws SQLException {
-        return claim(connection, request);
     }
 
     /**

@@ -80,7 +80,7 @@ public record SingleRowRunner(Channel channel, HandlerInvoker invoker, CommitAct
 
     private RunResult run(RowTransaction transaction, ClaimRequest request) throws SQLException {
         transaction.applySettings();
-        Claim claim = channel.table().claimForCaller(transaction.connection(), request);
+        Claim claim = channel.table().claim(transaction.connection(), request);
         return new RunResult(
                 claim, claim.verdict() == Claim.Verdict.RUN ? runHandler(transaction, claim) : RunChain.SKIPPED);
     }

@@ -6,10 +6,7 @@ public enum InboxOutcome {
     RAN,
     /** Skipped, because the event was already handled. */
     DUPLICATE,
-    /**
-     * Skipped, because another transaction is handling the event, or an executor's commit of it is not on disk yet. Retry unless
-     * that transaction is known to commit.
-     */
+    /** Skipped, because another transaction is handling the event. Retry unless that transaction is known to commit. */
     RUNNING,
     /** Skipped, because the event failed in an executor and is waiting for a retry or is a dead letter. */
     WAITING;

@@ -21,7 +21,7 @@ BEGIN
                 AND oid <> ALL (pg_catalog.current_setting('tailrace.existing_functions')::oid[])
     LOOP
         IF created.proname NOT IN ('new_id', 'lock_key', 'millis', 'millis_until', 'delivery_millis', 'delivery_wait',
-                'transaction_state', 'waiting_before', 'delivery_before', 'await_flush', 'fill_event', 'fill_command', 'trigger_repairs',
+                'transaction_state', 'waiting_before', 'delivery_before', 'fill_event', 'fill_command', 'trigger_repairs',
                 'refuse_restored_row', 'note_run', 'declare_secret') THEN
             EXECUTE pg_catalog.format('REVOKE ALL ON FUNCTION %s FROM PUBLIC', created.signature);
         END IF;

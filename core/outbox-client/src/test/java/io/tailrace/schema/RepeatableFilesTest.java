@@ -29,7 +29,7 @@ class RepeatableFilesTest {
             "61853cbff7a1",
             "ef554b236413",
             "b9592125f4ec",
-            "b0906a179d90");
+            "193695f03e7a");
 
     @Test
     void changedFileRequiresNewRevision() {

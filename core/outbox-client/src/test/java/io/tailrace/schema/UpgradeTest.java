@@ -82,7 +82,7 @@ class UpgradeTest {
     private static final Pattern LEFTOVER = Pattern.compile("""
             ^([2359]|10|R__dedup_reservations)\\s | FUNCTION\\stailrace[.](
                 (has_tenant_index | skips_reservation | begin_reservations | notice_tenants_keys | may_use_plain_key | reserve_dedup_key
-                    | expire_dedup_reservations | pending_commands | record_insert_time | schema_25)[(]
+                    | expire_dedup_reservations | pending_commands | record_insert_time | schema_25 | await_flush)[(]
                 | held_names[(][)] | (hold_name | release_name | probe_held | put_off_probe)[(]p_name
                 | renew_external[(]p_id\\suuid,\\sp_token | stamp_(delivery_)?dead[(][^)]*p_error\\stext[)] | sync_permits[(][^)]*jsonb[)])""", Pattern.COMMENTS);
 
