@@ -80,7 +80,6 @@ final class InboundConsumer implements AutoCloseable {
     private KafkaConsumer<byte[], byte[]> open() {
         Map<String, Object> settings = ClientSettings.consumer(kafka);
         settings.remove(ConsumerConfig.GROUP_ID_CONFIG);
-        settings.remove(ConsumerConfig.GROUP_INSTANCE_ID_CONFIG);
         settings.put(ConsumerConfig.MAX_POLL_RECORDS_CONFIG, MAX_POLL_RECORDS);
         settings.putIfAbsent(ConsumerConfig.FETCH_MAX_BYTES_CONFIG, MAX_FETCH_BYTES);
         return KafkaClients.consumer(settings);

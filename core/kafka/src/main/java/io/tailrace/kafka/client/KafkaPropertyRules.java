@@ -52,7 +52,7 @@ public final class KafkaPropertyRules {
 
     private static final String PARTLY_PASSED = """
             batch.size buffer.memory default.api.timeout.ms delivery.timeout.ms fetch.max.bytes fetch.max.wait.ms
-            group.instance.id linger.ms max.block.ms max.partition.fetch.bytes max.poll.records max.request.size
+            linger.ms max.block.ms max.partition.fetch.bytes max.poll.records max.request.size
             metadata.max.age.ms partition.assignment.strategy request.timeout.ms transaction.timeout.ms
             """;
 
@@ -80,6 +80,13 @@ public final class KafkaPropertyRules {
                         MATCH_NOTHING,
                         "applies only to the clients for which Tailrace does not set it"));
         add(IGNORED, new Rule(Effect.IGNORED, MATCH_NOTHING, "is ignored: Tailrace sets it"));
+        // Executors announce their handlers in their client id, and a broker keeps that of a replaced static member.
+        add(
+                "group.instance.id",
+                new Rule(
+                        Effect.IGNORED,
+                        MATCH_NOTHING,
+                        "is ignored: only routers are static members, and their id is router.instance-id"));
         addFixed("acks", "all");
         addFixed("enable.idempotence", "true");
         addFixed("isolation.level", "read_committed");

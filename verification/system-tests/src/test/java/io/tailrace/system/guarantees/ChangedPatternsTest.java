@@ -5,6 +5,7 @@ import static io.tailrace.system.guarantees.SubscribedShop.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.tailrace.contract.name.Namespace;
 import io.tailrace.executor.CommandExecutor;
 import io.tailrace.kafka.subscription.Enrollments;
 import io.tailrace.system.fixture.PipelineStage;
@@ -14,6 +15,9 @@ import io.tailrace.testkit.Stack;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.MemberDescription;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -45,6 +49,44 @@ class ChangedPatternsTest {
             renamed.close();
             shop.deploy(OLD, NEW);
             shop.awaitHandled(1, 2, 3);
+        }
+    }
+
+    /** A broker would list a static member with its predecessor's client id, which announces the patterns. */
+    @Test
+    @Tag("long")
+    void aGroupInstanceIdKeepsNoPatternOfAPredecessor(Stack stack) throws Exception {
+        try (SubscribedShop shop = new SubscribedShop(
+                        stack,
+                        2,
+                        settings -> settings.kafkaProperty("group.instance.id", "pod-0")
+                                .sessionTimeout(Duration.ofMinutes(2))
+                                .secret("events", "sales.*", "card"));
+                Admin admin = stack.admin()) {
+            shop.deploy(OLD).close();
+            shop.deploy(NEW);
+            awaitPatterns(shop, NEW);
+            shop.publish(OLD, 0);
+            shop.publish(NEW, 1);
+            shop.awaitHandled(1);
+
+            Namespace namespace = shop.parts.config().namespace();
+            String source = shop.parts.config().source().name();
+            for (String group : List.of(
+                    namespace.executorGroup("commands", source),
+                    namespace.executorGroup("billing", source),
+                    namespace.scrubGroup(source))) {
+                await().atMost(TIMEOUT)
+                        .ignoreExceptions()
+                        .untilAsserted(() -> assertThat(admin.describeConsumerGroups(List.of(group))
+                                        .all()
+                                        .get()
+                                        .get(group)
+                                        .members())
+                                .as(group)
+                                .extracting(MemberDescription::groupInstanceId)
+                                .containsExactly(Optional.empty()));
+            }
         }
     }
 
