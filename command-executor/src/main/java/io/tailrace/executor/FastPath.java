@@ -26,6 +26,7 @@ import io.tailrace.executor.run.HandlerWatchdog;
 import io.tailrace.executor.run.KnownSecrets;
 import io.tailrace.executor.run.SingleRowRunner;
 import io.tailrace.postgres.SchemaCheck;
+import io.tailrace.postgres.Sql;
 import io.tailrace.postgres.outbox.OutboxReader;
 import io.tailrace.postgres.outbox.OutboxRow;
 import java.sql.Connection;
@@ -178,7 +179,7 @@ public final class FastPath implements AutoCloseable {
      *
      * @param connections connects to the events' database with an executor's privileges and SELECT on the outbox. Its
      *     connections must not be in a transaction, except under JTA, where the caller's is suspended. One is borrowed at
-     *     a time, and its autocommit mode and isolation level are restored
+     *     a time, and its autocommit mode is restored
      * @param eventIds the ids that {@code Outbox.publish} returned
      * @return one result per distinct id, in the given order
      * @throws IllegalArgumentException if an event has an ordering key; no event is handled in that case
@@ -368,15 +369,16 @@ public final class FastPath implements AutoCloseable {
         Connection connection = connections.getConnection();
         try {
             boolean autoCommit = connection.getAutoCommit();
-            int isolation = connection.getTransactionIsolation();
             try {
                 connection.setAutoCommit(false);
-                connection.setTransactionIsolation(Connection.TRANSACTION_READ_COMMITTED);
+                // JDBC's setter would change the session, which a pooler shares. The second mode makes the statement
+                // fail
+                // in a transaction that the caller has begun.
+                Sql.run(connection, "SET TRANSACTION ISOLATION LEVEL READ COMMITTED, NOT DEFERRABLE");
                 return work.apply(connection);
             } finally {
                 cleanUpQuietly(() -> {
                     connection.rollback();
-                    connection.setTransactionIsolation(isolation);
                     connection.setAutoCommit(autoCommit);
                 });
             }

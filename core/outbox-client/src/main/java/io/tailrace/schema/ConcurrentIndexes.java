@@ -6,7 +6,6 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.function.Consumer;
 
 /**
@@ -25,13 +24,23 @@ record ConcurrentIndexes(Connection connection, TableNames tables, int maxAttemp
 
     private static final String LOCK_NOT_AVAILABLE = "55P03";
 
+    private static final String QUERY_CANCELED = "57014";
+
     private static final int SECONDS_PER_ATTEMPT = 3;
 
     private static final String LOCK =
             "SELECT WHERE pg_catalog.%s(pg_catalog.hashtextextended('tailrace rebuild keys ' || ?, 0))";
 
-    /** @param definition a part of what {@code shape.sql} prints, which no other index of the table has */
-    private record Index(String name, String table, String definition) {
+    private static final String IS_BUILDING = """
+            SELECT FROM pg_catalog.pg_stat_progress_create_index
+            WHERE datname = pg_catalog.current_database() AND relid = pg_catalog.to_regclass(?)""";
+
+    /**
+     * @param name the name that the index has after the migration
+     * @param buildName its name until then
+     * @param definition a part of what {@code shape.sql} prints, which no other index of the table has
+     */
+    private record Index(String name, String buildName, String table, String definition) {
 
         Element expected() {
             return SchemaShape.expected(Scope.ALL).definitions().keySet().stream()
@@ -45,22 +54,24 @@ record ConcurrentIndexes(Connection connection, TableNames tables, int maxAttemp
 
     /** The index on {@code dedup_key} gets its final name from the file, because the former index may still have it. */
     private static final List<Index> INDEXES = List.of(
-            new Index("tailrace_delivery_lease", TableNames.DELIVERY, "claimed_until"),
-            new Index("tailrace_command_id", "internal_command", "(id)"),
-            new Index("tailrace_command_tenant_key", "internal_command", "dedup_key"));
+            new Index("tailrace_delivery_lease", "tailrace_delivery_lease", TableNames.DELIVERY, "claimed_until"),
+            new Index("tailrace_command_id", "tailrace_command_id", "internal_command", "(id)"),
+            new Index("tailrace_command_dedup_key", "tailrace_command_tenant_key", "internal_command", "dedup_key"));
+
+    private interface Builder {
+        void build(Index index) throws SQLException;
+    }
 
     /** Returns a line for each index that it has built. Fails at once if another session is building. */
     List<String> build() throws SQLException {
-        // A pooler prevents session locks.
         if (!SchemaJdbc.isDirect(connection)) {
-            return buildMissing();
+            return buildMissing(this::buildBehindPooler);
         }
         if (!SchemaJdbc.exists(connection, LOCK.formatted("pg_try_advisory_lock"), tables.schema())) {
-            throw new SQLException(
-                    "another migration is building an index of a large table. Fix: let it finish", LOCK_NOT_AVAILABLE);
+            throw anotherIsBuilding();
         }
         try {
-            return buildMissing();
+            return buildMissing(this::buildInOwnSession);
         } finally {
             if (!connection.isClosed()) {
                 SchemaJdbc.exists(connection, LOCK.formatted("pg_advisory_unlock"), tables.schema());
@@ -68,33 +79,35 @@ record ConcurrentIndexes(Connection connection, TableNames tables, int maxAttemp
         }
     }
 
-    private List<String> buildMissing() throws SQLException {
-        Map<Element, String> actual = SchemaShape.read(connection, tables).definitions();
+    private List<String> buildMissing(Builder builder) throws SQLException {
         List<String> built = new ArrayList<>();
         for (Index index : INDEXES) {
-            if (!"valid".equals(actual.get(index.expected()))) {
-                withSetting(
-                        "statement_timeout",
-                        "0",
-                        () -> withSetting("lock_timeout", waitSeconds() + "s", () -> replace(index)));
+            // A migration behind a pooler holds no lock. Its half-built index must not be taken for a leftover.
+            if (SchemaJdbc.exists(connection, IS_BUILDING, tableOf(index))) {
+                throw anotherIsBuilding();
+            }
+            if (!"valid"
+                    .equals(SchemaShape.read(connection, tables).definitions().get(index.expected()))) {
+                progress.accept("building index %s; this reads all of %s and waits for open transactions"
+                        .formatted(index.name(), tableOf(index)));
+                builder.build(index);
                 built.add("built index " + index.name());
             }
         }
         return built;
     }
 
-    private void replace(Index index) throws SQLException {
-        String table =
-                tables.qualified(index.table().equals(TableNames.DELIVERY) ? index.table() : tables.internalCommand());
-        Element element = index.expected();
-        progress.accept("building index %s; this reads all of %s and waits for open transactions"
-                .formatted(index.name(), table));
+    private static SQLException anotherIsBuilding() {
+        return new SQLException(
+                "another migration is building an index of a large table. Fix: let it finish", LOCK_NOT_AVAILABLE);
+    }
+
+    private void buildInOwnSession(Index index) throws SQLException {
         try {
-            SchemaJdbc.run(connection, "DROP INDEX CONCURRENTLY IF EXISTS " + tables.qualified(index.name()));
-            SchemaJdbc.run(
-                    connection,
-                    "CREATE %s CONCURRENTLY %s ON %s USING %s"
-                            .formatted(element.kind(), index.name(), table, element.name()));
+            withSetting(
+                    "statement_timeout",
+                    "0",
+                    () -> withSetting("lock_timeout", waitSeconds() + "s", () -> replace(connection, index)));
         } catch (SQLException e) {
             if (!LOCK_NOT_AVAILABLE.equals(e.getSQLState())) {
                 throw e;
@@ -106,6 +119,37 @@ record ConcurrentIndexes(Connection connection, TableNames tables, int maxAttemp
                     e.getSQLState(),
                     e);
         }
+    }
+
+    /** Other clients share the session, so the role's own timeouts stay in force. */
+    private void buildBehindPooler(Index index) throws SQLException {
+        try {
+            // Tailrace's wrapper for poolers would put each statement into a transaction.
+            replace(connection.unwrap(Connection.class), index);
+        } catch (SQLException e) {
+            if (!LOCK_NOT_AVAILABLE.equals(e.getSQLState()) && !QUERY_CANCELED.equals(e.getSQLState())) {
+                throw e;
+            }
+            throw new SQLException(
+                    ("building index %s was cancelled (%s), and a migration cannot lift timeouts behind a pooler. Fix: migrate"
+                                    + " again over a direct connection, or as a role without statement_timeout and lock_timeout")
+                            .formatted(index.name(), e.getMessage()),
+                    e.getSQLState(),
+                    e);
+        }
+    }
+
+    private void replace(Connection session, Index index) throws SQLException {
+        Element element = index.expected();
+        SchemaJdbc.run(session, "DROP INDEX CONCURRENTLY IF EXISTS " + tables.qualified(index.buildName()));
+        SchemaJdbc.run(
+                session,
+                "CREATE %s CONCURRENTLY %s ON %s USING %s"
+                        .formatted(element.kind(), index.buildName(), tableOf(index), element.name()));
+    }
+
+    private String tableOf(Index index) {
+        return tables.qualified(index.table().equals(TableNames.DELIVERY) ? index.table() : tables.internalCommand());
     }
 
     private int waitSeconds() {

@@ -286,7 +286,7 @@ class FormerTablesTest {
             assertThat(migrateTables(writer, stack, MigrationLock.MAX_ATTEMPTS).done())
                     .startsWith(
                             "built index tailrace_command_id",
-                            "built index tailrace_command_tenant_key",
+                            "built index tailrace_command_dedup_key",
                             "applied V025 command_indexes");
             assertConverted(writer);
             assertRepeatsAreIgnored(writer, "before");

@@ -1,7 +1,6 @@
 package io.tailrace.system.setups;
 
 import io.tailrace.localservers.EmbeddedPostgres;
-import io.tailrace.localservers.LocalPorts;
 import java.io.IOException;
 import java.net.URL;
 import java.net.URLClassLoader;
@@ -19,7 +18,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Properties;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -62,24 +60,10 @@ final class SetupDatabase implements AutoCloseable {
             END $$;
             """;
 
-    /** Round robin gives consecutive transactions different sessions, so that reliance on session state shows. */
-    private static final String PGBOUNCER_CONFIG = """
-            [databases]
-            shop = host=127.0.0.1 port=%d
-            [pgbouncer]
-            listen_addr = 127.0.0.1
-            listen_port = %d
-            unix_socket_dir =
-            auth_type = scram-sha-256
-            auth_file = %s
-            pool_mode = %s
-            server_round_robin = 1
-            """;
-
     private final ServerSetup setup;
     private final ExternalPrograms programs;
     private final EmbeddedPostgres server;
-    private final int poolerPort = LocalPorts.findFree();
+    private int poolerPort;
 
     SetupDatabase(ServerSetup setup, ExternalPrograms programs, List<String> jars) throws IOException {
         this.setup = setup;
@@ -129,7 +113,12 @@ final class SetupDatabase implements AutoCloseable {
             execute(HARDENING);
         }
         if (setup.hasPooler()) {
-            startPooler();
+            poolerPort = PgBouncer.start(
+                    programs,
+                    server.port(),
+                    setup.has(SetupTrait.SESSION_POOL) ? "session" : "transaction",
+                    RightsPage.ROLES,
+                    SetupCredentials.PASSWORD);
         }
     }
 
@@ -215,27 +204,5 @@ final class SetupDatabase implements AutoCloseable {
         }
         Files.writeString(data.resolve("pg_hba.conf"), "host all postgres 127.0.0.1/32 scram-sha-256\n" + rule);
         server.restart();
-    }
-
-    private void startPooler() throws Exception {
-        Path users = programs.write(
-                "users.txt",
-                RightsPage.ROLES.stream()
-                        .map(role -> "\"%s\" \"%s\"\n".formatted(role, SetupCredentials.PASSWORD))
-                        .collect(Collectors.joining()));
-        Path settings = programs.write(
-                "pgbouncer.ini",
-                PGBOUNCER_CONFIG.formatted(
-                        server.port(),
-                        poolerPort,
-                        users,
-                        setup.has(SetupTrait.SESSION_POOL) ? "session" : "transaction"));
-        List<String> command = new ArrayList<>();
-        if ("root".equals(System.getProperty("user.name"))) {
-            // An unprivileged user id, as for the embedded PostgreSQL.
-            command.addAll(List.of("unshare", "-U"));
-        }
-        command.addAll(List.of(ExternalPrograms.pgBouncer(), settings.toString()));
-        programs.startServer("pgbouncer", command, "process up");
     }
 }
