@@ -29,6 +29,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.apache.kafka.common.errors.AuthorizationException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -308,6 +309,10 @@ public final class CdcEngine implements Part {
         } catch (SQLException e) {
             return describeOrRefuse(e);
         } catch (StartRefused refused) {
+            // A check that Kafka has not allowed has found nothing, so it is treated like a refused login.
+            if (firstOutcome.isDone() && refused.getCause() instanceof AuthorizationException) {
+                return String.valueOf(refused.getMessage());
+            }
             throw refused;
         } catch (RuntimeException e) {
             LOG.debug("Engine run failed to start: slot={}", config.slot(), e);

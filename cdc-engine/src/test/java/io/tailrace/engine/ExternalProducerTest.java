@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.tailrace.contract.Health;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.engine.publish.BatchListener;
 import io.tailrace.engine.publish.ExternalProducer;
@@ -22,10 +23,19 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.acl.AccessControlEntry;
+import org.apache.kafka.common.acl.AclBinding;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.acl.AclPermissionType;
+import org.apache.kafka.common.resource.PatternType;
+import org.apache.kafka.common.resource.ResourcePattern;
+import org.apache.kafka.common.resource.ResourceType;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -84,6 +94,50 @@ class ExternalProducerTest {
                 assertThat(committed).isFalse();
                 assertThat(writersAtFirstCommit.join()).containsExactly(external.transactionalId());
             }
+        }
+    }
+
+    @Test
+    void standbyWaitsForTheRightToFenceATask(Stack stack) throws Exception {
+        EngineFixture.migrate(stack);
+        TailraceConfig config = EngineFixture.config(stack);
+        String id = stack.namespace() + "-connector-0";
+        Map<String, Object> settings = ClientSettings.producer(config.kafka());
+        settings.put(ProducerConfig.TRANSACTIONAL_ID_CONFIG, id);
+        AclBinding denial = new AclBinding(
+                new ResourcePattern(ResourceType.TRANSACTIONAL_ID, id, PatternType.LITERAL),
+                new AccessControlEntry("User:*", "*", AclOperation.ALL, AclPermissionType.DENY));
+        try (KafkaProducer<byte[], byte[]> producer = KafkaClients.producer(settings);
+                EngineFixture standby = new EngineFixture(stack);
+                Admin admin = stack.admin()) {
+            producer.initTransactions();
+            DelayingProducer external =
+                    new DelayingProducer(producer, id, config.topicNames().rawEvents());
+            try (CdcEngine task = new CdcEngine(
+                    config,
+                    new SimpleMeterRegistry(),
+                    Clock.systemUTC(),
+                    new EngineHooks(() -> {}, BatchListener.NONE, Optional.of(external)))) {
+                task.start();
+                await().atMost(TIMEOUT).until(() -> task.health().isReady());
+                standby.started().awaitState(Health.State.STANDBY);
+                admin.createAcls(List.of(denial)).all().get();
+                await().atMost(TIMEOUT)
+                        .until(() -> !admin.describeAcls(denial.toFilter())
+                                .values()
+                                .get()
+                                .isEmpty());
+            }
+
+            Health waiting = await().atMost(TIMEOUT)
+                    .until(
+                            standby.engine::health,
+                            health -> health.state() != Health.State.STANDBY
+                                    && health.detail().contains("must be fenced first"));
+            assertThat(waiting.state()).isEqualTo(Health.State.WAITING);
+
+            admin.deleteAcls(List.of(denial.toFilter())).all().get();
+            standby.awaitRecord(standby.topics.rawEvents(), EngineFixture.query(stack, INSERT));
         }
     }
 
