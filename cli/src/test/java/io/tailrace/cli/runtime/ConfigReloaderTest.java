@@ -13,6 +13,7 @@ import io.tailrace.runtime.parts.ConfigReloader;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
@@ -80,6 +81,28 @@ class ConfigReloaderTest {
                     .containsExactly("sales-3");
             assertThat(next(logged)).startsWith("INFO Routes changed");
             assertThat(logged).as("each logged once").isEmpty();
+        }
+    }
+
+    @Test
+    void appliesAChangeOnceItsSecretFileCanBeRead() throws Exception {
+        Path password = Files.writeString(directory.resolve("password"), "secret");
+        String login = "user: app, password: '${file:%s}'".formatted(password);
+        Path file = Files.writeString(write("sales"), text("sales").replace("user: app", login));
+        try (ConfigReloader reloader = reloader(file, SHORT_INTERVAL)) {
+            Files.delete(password);
+            Files.move(
+                    Files.writeString(
+                            directory.resolve("next.yml"), text("sales-2").replace("user: app", login)),
+                    file,
+                    StandardCopyOption.REPLACE_EXISTING);
+            assertThat(next(logged)).startsWith("ERROR").contains("cannot be read");
+
+            Files.writeString(password, "secret");
+
+            assertThat(next(applied).routes().rules())
+                    .extracting(rule -> rule.topic().orElse(""))
+                    .containsExactly("sales-2");
         }
     }
 
@@ -256,7 +279,7 @@ class ConfigReloaderTest {
     /** Replaces the file in one step. */
     private Path write(String topic) throws IOException {
         Path next = Files.writeString(directory.resolve("next.yml"), text(topic));
-        return Files.move(next, directory.resolve("tailrace.yml"), java.nio.file.StandardCopyOption.REPLACE_EXISTING);
+        return Files.move(next, directory.resolve("tailrace.yml"), StandardCopyOption.REPLACE_EXISTING);
     }
 
     private static String text(String topic) {

@@ -30,8 +30,9 @@ import org.slf4j.LoggerFactory;
  * Reloads the routes when the configuration file changes or SIGHUP arrives. Other changes need a restart and are
  * logged.
  *
- * <p>An invalid file is rejected and logged once. So is a file that changes {@code redact}, also through the
- * secrets of contracts: routers and executors cannot switch at the same moment, and a new route must not take effect
+ * <p>An invalid file is rejected and logged once. It is parsed again from time to time, because it may name a file that
+ * could not be read for a moment. A file that changes {@code redact}, also through the secrets of contracts, is rejected
+ * too: routers and executors cannot switch at the same moment, and a new route must not take effect
  * without its redaction. Nor must it without its contracts and its encoding.
  *
  * <p>Changes are detected by content, not by modification time, because mounted files are swapped through links and
@@ -47,6 +48,9 @@ public final class ConfigReloader implements AutoCloseable {
     /** The delay between the two reads of a requested reload. */
     private static final Duration REREAD_DELAY = Duration.ofMillis(300);
 
+    /** Parsing compiles the contracts, so an invalid file is not parsed at each poll. */
+    private static final int POLLS_PER_RETRY = 15;
+
     private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(1);
 
     private final ContentReader file;
@@ -60,6 +64,9 @@ public final class ConfigReloader implements AutoCloseable {
     private TailraceConfig running;
     private String lastRead = "";
     private String lastProcessed = "";
+
+    /** Zero unless {@link #lastProcessed} could not be parsed. */
+    private int pollsUntilRetry;
 
     /** Reads the current content of the file. */
     public interface ContentReader {
@@ -142,15 +149,21 @@ public final class ConfigReloader implements AutoCloseable {
             }
             return;
         }
-        if (!isRequested && text.equals(lastProcessed)) {
+        boolean isRetry = !isRequested && text.equals(lastProcessed);
+        if (isRetry && (pollsUntilRetry == 0 || --pollsUntilRetry > 0)) {
             return;
         }
         lastProcessed = text;
+        pollsUntilRetry = POLLS_PER_RETRY;
         try {
-            apply(ignoreRotatedSecrets(parser.apply(text)), isRequested);
+            TailraceConfig next = parser.apply(text);
+            pollsUntilRetry = 0;
+            apply(ignoreRotatedSecrets(next), isRequested);
         } catch (RuntimeException refused) {
             // No reload failure may stop the running parts.
-            LOG.error("Configuration change rejected, keeping the current routes: {}", refused.getMessage());
+            if (!isRetry || pollsUntilRetry == 0) {
+                LOG.error("Configuration change rejected, keeping the current routes: {}", refused.getMessage());
+            }
         }
     }
 
