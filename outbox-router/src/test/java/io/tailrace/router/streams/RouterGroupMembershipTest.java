@@ -37,10 +37,10 @@ class RouterGroupMembershipTest {
         try (Admin admin = stack.admin()) {
             join(config, topic, RouterGroupMembership.instanceIdPrefix(config) + "-1");
             assertThat(RouterGroup.members(admin, config.namespace()))
-                    .as("receivers of 0.7 wait for this suffix")
+                    .as("executors of 0.8 wait for this suffix")
                     .singleElement()
                     .asString()
-                    .endsWith("_inbound-1");
+                    .endsWith("_stream_inbound-1");
             RouterGroupMembership membership = new RouterGroupMembership(admin, config);
             membership.checkCoordinator();
             assertThat(members(admin, config)).containsExactly(RouterGroupMembership.instanceIdPrefix(config) + "-1");

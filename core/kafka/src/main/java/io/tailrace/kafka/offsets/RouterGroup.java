@@ -17,10 +17,7 @@ import org.apache.kafka.common.errors.GroupIdNotFoundException;
  */
 public final class RouterGroup {
 
-    /**
-     * Ends a router's instance id, before the number of the thread. No host name has an underscore. A receiver of release 0.7
-     * waits while a router's id lacks {@code _inbound}.
-     */
+    /** Ends a router's instance id, before the number of the thread. No host name has an underscore. Release 0.8 reads it too. */
     public static final String INSTANCE_SUFFIX = "_stream_inbound";
 
     private static final Pattern WRITES_STREAM = Pattern.compile(".*" + INSTANCE_SUFFIX + "-[0-9]+");

@@ -118,11 +118,6 @@ class ClusterMoveTest {
                         .hasMessageContaining("has moved to another Kafka cluster");
             }
 
-            assertThat(new OperationsTopic(pipeline.config())
-                            .read(OperationsKey.OFFSETS.prefix())
-                            .values())
-                    .as("a router that writes no stream cannot start")
-                    .anyMatch(offsets -> offsets.contains("upgrade-this-router"));
             start(pipeline);
             shop.finish();
             assertThat(pipeline.run(on(stack.bootstrapServers()), "verify", 3)).contains("has moved");

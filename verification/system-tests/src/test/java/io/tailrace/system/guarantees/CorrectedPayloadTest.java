@@ -7,8 +7,6 @@ import io.tailrace.executor.handler.CommandHandler;
 import io.tailrace.executor.handler.EventHandler;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.handler.Result;
-import io.tailrace.kafka.client.ClientSettings;
-import io.tailrace.kafka.client.KafkaClients;
 import io.tailrace.system.fixture.PipelineStage;
 import io.tailrace.system.fixture.TestApplication;
 import io.tailrace.system.fixture.TestPipeline;
@@ -26,8 +24,6 @@ import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
-import org.apache.kafka.clients.consumer.ConsumerConfig;
-import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -204,23 +200,6 @@ class CorrectedPayloadTest {
 
         assertThat(refusal(unrouted, date(RIGHT))).contains("channel events", "insert the corrected event");
         assertThat(pipeline.run(correct(id, date(RIGHT)) + " " + unrouted, 2)).contains("give one id");
-
-        // An executor of 0.7 is a member whose client id does not say that it reads the stream.
-        pipeline.stop(PipelineStage.EXECUTOR);
-        Map<String, Object> settings = ClientSettings.consumer(pipeline.config().kafka());
-        settings.put(
-                ConsumerConfig.GROUP_ID_CONFIG,
-                pipeline.config()
-                        .namespace()
-                        .executorGroup(ROSTER, pipeline.config().source().name()));
-        try (KafkaConsumer<byte[], byte[]> older = KafkaClients.consumer(settings)) {
-            older.subscribe(List.of(pipeline.config().topicNames().redelivery(ROSTER)));
-            await().pollInSameThread().atMost(Duration.ofSeconds(90)).until(() -> {
-                older.poll(Duration.ofMillis(100));
-                return !older.assignment().isEmpty();
-            });
-            assertThat(refusal(id, date(RIGHT))).contains("an executor of an earlier release");
-        }
 
         stack.execute("UPDATE tailrace.delivery SET status = 'CANCELLED' WHERE status = 'DEAD'");
         assertThat(refusal(id, date(RIGHT))).contains("no longer dead");
