@@ -23,8 +23,7 @@ public record RowPolicies(
                         config.redact().secrets(),
                         config.topicNames(),
                         maxBytes,
-                        config.redact().scrub() == RedactConfig.Scrub.ON_DONE,
-                        config.subscriptions()),
+                        config.redact().scrub() == RedactConfig.Scrub.ON_DONE),
                 new DeadLetterFormat(maxBytes, config.router().streamsErrorHeaders()));
     }
 }

@@ -196,7 +196,7 @@ class RecordFailureTest {
                 new RowPolicies(
                         new InputLimits(RouterTestDriver.MAX_BYTES),
                         LaneLimits.DEFAULT,
-                        new RecordRedactor(Secrets.NONE, topics, RouterTestDriver.MAX_BYTES, true, List.of()),
+                        new RecordRedactor(Secrets.NONE, topics, RouterTestDriver.MAX_BYTES, true),
                         new DeadLetterFormat(2 << 20, false)),
                 new RouterMetrics(new SimpleMeterRegistry(), InstantSource.system()),
                 this::now,

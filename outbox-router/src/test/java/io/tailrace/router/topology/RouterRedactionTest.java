@@ -77,21 +77,6 @@ class RouterRedactionTest {
         }
     }
 
-    /** An executor of the last release would scrub the row at once. */
-    @Test
-    void requestForSubscribedEventHidesItsNameFromOlderExecutors() {
-        try (RouterTestDriver driver = new RouterTestDriver(ROUTES, CARDS)) {
-            event(driver, "a", "sales.subscribed", PAYLOAD_OF_A);
-            event(driver, "b", "sales.order-placed", PAYLOAD_OF_A);
-
-            assertThat(driver.readIds(DESTINATION_TOPIC)).containsExactly("a", "b");
-            assertThat(driver.read(RETRY))
-                    .map(request -> request.text(HeaderName.CE_TYPE) + " "
-                            + request.headers().text(HeaderName.SUBSCRIBED_TYPE).orElse("-"))
-                    .containsExactly("tailrace.subscribed sales.subscribed", "sales.order-placed -");
-        }
-    }
-
     @Test
     void requestNamesTheSubscriptionsThatGotTheEvent() {
         try (RouterTestDriver driver = new RouterTestDriver(ROUTES, CARDS)) {
@@ -107,8 +92,9 @@ class RouterRedactionTest {
 
             assertThat(driver.readIds("shop.subscription-stream")).containsExactly("a");
             assertThat(driver.read(RETRY))
-                    .map(request -> request.headers().text(HeaderName.ADDRESSES).orElse("-"))
-                    .containsExactly("refunds", "-");
+                    .map(request -> request.text(HeaderName.CE_TYPE) + " "
+                            + request.headers().text(HeaderName.ADDRESSES).orElse("-"))
+                    .containsExactly("sales.refunded refunds", "sales.order-placed -");
         }
     }
 

@@ -179,7 +179,7 @@ public final class RouterTestDriver implements AutoCloseable {
                 new Subscribers(topics.namespace(), List.of(ledger), () -> enrollments));
         RouterMetrics metrics = new RouterMetrics(registry, clock);
         boolean scrubs = redact.scrub() == RedactConfig.Scrub.ON_DONE;
-        RecordRedactor redaction = new RecordRedactor(redact.secrets(), topics, MAX_BYTES, scrubs, SUBSCRIPTIONS);
+        RecordRedactor redaction = new RecordRedactor(redact.secrets(), topics, MAX_BYTES, scrubs);
         RowPolicies rowRules =
                 new RowPolicies(new InputLimits(instance.maxBytes()), limits, redaction, DEAD_LETTER_FORMAT);
         Properties settings = StreamsSettings.of(config);

@@ -98,7 +98,7 @@ public enum HeaderName {
     SECRETS("tailrace-secrets"),
     /** {@code true} if one of those secrets is to be erased from the row once it is finished. */
     SCRUB("tailrace-scrub"),
-    /** The name of a subscribed event in the request to scrub it. An older executor does not find it there. */
+    /** The name of a subscribed event in a request of release 0.8 to scrub it. Its {@code ce_type} is no event's name. */
     SUBSCRIBED_TYPE("tailrace-subscribed-type"),
 
     /** This and the following headers optionally repeat a dead letter's error under the names Kafka Streams uses. */

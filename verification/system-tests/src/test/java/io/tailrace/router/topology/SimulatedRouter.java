@@ -382,7 +382,7 @@ public final class SimulatedRouter implements AutoCloseable {
         RowPolicies rules = new RowPolicies(
                 new InputLimits(options.maxMessageBytes()),
                 new LaneLimits(options.laneRows(), 1 << 30, 1_000),
-                new RecordRedactor(RedactConfig.NONE.secrets(), topics, options.maxMessageBytes(), false, List.of()),
+                new RecordRedactor(RedactConfig.NONE.secrets(), topics, options.maxMessageBytes(), false),
                 new DeadLetterFormat(options.maxMessageBytes() + TopicsConfig.OVERHEAD_BYTES, false));
         RouterContext routerContext =
                 new RouterContext(topics, subscriptions, decider, rules, METRICS, clock, any -> true);
