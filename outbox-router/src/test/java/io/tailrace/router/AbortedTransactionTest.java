@@ -230,7 +230,7 @@ class AbortedTransactionTest {
     }
 
     private void schedule(RouterInputWriter raw, String id, int partition, Instant due) {
-        raw.command(id, keyOf(partition), due);
+        raw.timer(id, keyOf(partition), due, id);
         rows.add(new CommitHistory.Row(id, keyOf(partition)));
     }
 

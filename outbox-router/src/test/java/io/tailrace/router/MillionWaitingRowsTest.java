@@ -166,7 +166,7 @@ class MillionWaitingRowsTest {
         Instant start = Instant.now().plusSeconds(10);
         raw.inTransaction(() -> {
             for (int row = 0; row < TIMED_COMMANDS; row++) {
-                raw.command("t" + row, "t" + row, start.plusMillis(random.nextInt(10_000)));
+                raw.command("t" + row, null, start.plusMillis(random.nextInt(10_000)));
             }
         });
         List<Long> late = counter.measureLateness(TIMED_COMMANDS, TIMEOUT);

@@ -83,6 +83,7 @@ class OutboxRouterTest {
             awaitCount(stack, 476, ns + ".events.sales");
             awaitCount(stack, 1, ns + ".commands");
             clock.advance(Duration.ofSeconds(3));
+            raw.inTransaction(() -> raw.mark("k0"));
 
             List<ConsumerRecord<byte[], byte[]>> routed = awaitCount(stack, 501, ns + ".events.sales");
             CommitHistory.of(rows).compare(routed, OutboxRouterTest::id).assertClean();

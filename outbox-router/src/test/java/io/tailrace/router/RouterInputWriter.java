@@ -2,6 +2,7 @@ package io.tailrace.router;
 
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
+import io.tailrace.contract.header.Mark;
 import io.tailrace.contract.name.Namespace;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Bytes;
@@ -68,6 +69,23 @@ final class RouterInputWriter implements AutoCloseable {
                 .put(HeaderName.NOT_BEFORE, runAt.toEpochMilli())
                 .build();
         send(topics.rawCommands(), headers, key == null ? id : key, payload);
+    }
+
+    /** Sends a command without an ordering key, which falls due by the router's clock, to the partition of a key. */
+    void timer(String id, String partitionOf, Instant runAt, String payload) {
+        Headers headers = headers(id, "ship-order", null, RecordKind.COMMAND)
+                .put(HeaderName.NOT_BEFORE, runAt.toEpochMilli())
+                .build();
+        send(topics.rawCommands(), headers, partitionOf, payload);
+    }
+
+    /** Sends a mark of the database's present time to the partition of a key. */
+    void mark(String partitionOf) {
+        send(
+                topics.rawCommands(),
+                Mark.headers(source, 1, databaseClock.instant().toString()),
+                partitionOf,
+                "");
     }
 
     void event(String id, String name, String key, String payload) {

@@ -72,7 +72,7 @@ class RouterQuotaTest {
         // Another client stores them, because a broker also counts the bytes from before a quota was set.
         try (RouterWithTopics unlimited = new RouterWithTopics(stack, state, true)) {
             Instant due = Instant.now().plus(Duration.ofMinutes(10));
-            IntStream.range(0, ROWS).forEach(row -> unlimited.input.command("" + row, key(row), due, PAYLOAD));
+            IntStream.range(0, ROWS).forEach(row -> unlimited.input.timer("" + row, key(row), due, PAYLOAD));
             IntStream.range(0, marks).forEach(row -> unlimited.input.command("mark" + row, key(row), Instant.EPOCH));
             stack.reader()
                     .awaitCount(

@@ -66,7 +66,7 @@ class StandbyPauseTest {
     }
 
     private static void schedule(RouterInputWriter raw, String prefix, Instant due) {
-        IntStream.range(0, KEYS).forEach(i -> raw.command(prefix + i, "k" + i, due));
+        IntStream.range(0, KEYS).forEach(i -> raw.timer(prefix + i, "k" + i, due, ""));
     }
 
     /** Returns the instance ids of the threads that own partitions. A replacement has another number. */

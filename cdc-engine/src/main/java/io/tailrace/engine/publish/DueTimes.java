@@ -39,8 +39,8 @@ public final class DueTimes {
     }
 
     /**
-     * Notes a scheduled command. Unless there has just been a mark, it gets one at once, from which a router
-     * learns that this source sends marks.
+     * Notes a scheduled command. Unless there has just been a mark, it gets one at once, because a router of
+     * release 0.8 follows its own clock until it has read a mark.
      */
     synchronized void add(long dueAt, long now) {
         if (Math.abs(now - markedAt) > ANNOUNCEMENT_INTERVAL.toMillis()) {

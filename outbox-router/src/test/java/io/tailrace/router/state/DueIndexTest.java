@@ -86,7 +86,7 @@ class DueIndexTest {
                 }
                 default -> {
                     index = new DueIndex(store, history, count -> counted[0] = count);
-                    index.initialize(0);
+                    index.initialize();
                 }
             }
             assertThat(counted[0]).isEqualTo(expected.size());
@@ -107,8 +107,6 @@ class DueIndexTest {
         List<String> sources = List.of("", "a", "b");
         Map<String, Long> time = new HashMap<>(Map.of("", 1L, "a", 1L, "b", 1L));
         Map<String, DueEntry.Command> waiting = new HashMap<>();
-        index.clock("a").setSendsMarks(true);
-        index.clock("b").setSendsMarks(true);
         for (int step = 0; step < 400; step++) {
             String source = sources.get(random.nextInt(3));
             String id = source + random.nextInt(40);
@@ -125,7 +123,7 @@ class DueIndexTest {
                 case 4 -> {
                     index.storeClocks();
                     index = new DueIndex(store, past, count -> {});
-                    index.initialize(0);
+                    index.initialize();
                 }
                 default -> {
                     long reached = time.merge(source, (long) random.nextInt(100), Long::sum);
@@ -156,8 +154,6 @@ class DueIndexTest {
         MemoryStore store = new MemoryStore();
         MemoryStore past = new MemoryStore();
         DueIndex index = new DueIndex(store, past, count -> {});
-        index.clock("silent").setSendsMarks(true);
-        index.storeClocks();
         Map<LaneKey, Long> waiting = new HashMap<>();
         long now = 20;
         for (int step = 0; step < 400; step++) {
@@ -172,7 +168,7 @@ class DueIndexTest {
                 }
                 case 8 -> {
                     index = new DueIndex(store, past, count -> {});
-                    index.initialize(0);
+                    index.initialize();
                 }
                 default -> {
                     now += random.nextInt(3);
@@ -211,7 +207,6 @@ class DueIndexTest {
     void timersDoNotPassAgainOverCommandsThatWaitForASource() {
         MemoryStore store = new MemoryStore();
         DueIndex index = new DueIndex(store, history, count -> {});
-        index.clock("silent").setSendsMarks(true);
         for (int i = 1; i <= 1_000; i++) {
             index.add(command(100 + i, i, "c" + i, "silent"));
         }
@@ -229,6 +224,20 @@ class DueIndexTest {
         assertThat(index.nextAt()).isEqualTo(DueIndex.NOTHING_DUE);
     }
 
+    @Test
+    void namesASourceThatHasSentNothingSinceAnOlderReleaseStoredItsCommand() {
+        MemoryStore store = new MemoryStore();
+        new DueIndex(store, new MemoryStore(), count -> {}).add(command(10, 1, "stored", "gone"));
+        DueIndex index = new DueIndex(store, history, count -> {});
+        index.initialize();
+        List<DueEntry> fired = new ArrayList<>();
+
+        index.fire(5_000, new WorkBudget(100, 1_000, () -> 0), fired::add);
+
+        assertThat(fired).isEmpty();
+        assertThat(index.awaitedSources()).containsExactly(Map.entry("gone", 10L));
+    }
+
     /** An older release stored commands that are never due, and fired others without deleting their pointers. */
     @Test
     void removesLeftoversOfOlderReleaseOnStart() {
@@ -237,7 +246,7 @@ class DueIndexTest {
         new DueIndex(new MemoryStore(), history, count -> {}).add(command(10, 2, "fired"));
         DueIndex index = new DueIndex(store, history, count -> {});
         assertThat(index.isRedundant(command(20, 3, "fired"), false)).isFalse();
-        index.initialize(0);
+        index.initialize();
         assertThat(store.entries).isEmpty();
         assertThat(history.values()).isEmpty();
     }

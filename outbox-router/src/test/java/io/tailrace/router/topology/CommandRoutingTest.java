@@ -39,9 +39,9 @@ class CommandRoutingTest {
             driver.sendCommand("now", "ship-order", "k", RouterTestDriver.START);
             assertThat(driver.readIds(COMMANDS)).containsExactly("now");
 
-            driver.advance(Duration.ofMillis(59_999));
+            driver.advanceAndMark(Duration.ofMillis(59_999));
             assertThat(driver.readIds(COMMANDS)).isEmpty();
-            driver.advance(Duration.ofMillis(1));
+            driver.advanceAndMark(Duration.ofMillis(1));
             List<RouterTestDriver.OutputRecord> out = driver.read(COMMANDS);
             assertThat(out).extracting(RouterTestDriver.OutputRecord::id).containsExactly("later");
             assertThat(out.get(0).text(KIND)).isEqualTo("command");
@@ -278,7 +278,7 @@ class CommandRoutingTest {
                 driver.sendControl("reschedule", "a", "k", 0, null, RouterTestDriver.START.plusSeconds(second));
             }
             for (int second = 1; second < 60; second++) {
-                driver.advance(Duration.ofSeconds(1));
+                driver.advanceAndMark(Duration.ofSeconds(1));
                 assertThat(driver.readIds(COMMANDS)).isEmpty();
                 // EARLY replies to records that were already in flight, each with a slightly later due time.
                 String wait = Long.toString(60_000 - second * 1_000L + second);
@@ -287,7 +287,7 @@ class CommandRoutingTest {
                         .with(WAIT, wait);
                 driver.pipe(driver.topics.retry("commands"), early, "k", null);
             }
-            driver.advance(Duration.ofSeconds(2));
+            driver.advanceAndMark(Duration.ofSeconds(2));
             assertThat(driver.readIds(COMMANDS)).containsExactly("a");
         }
     }
@@ -316,7 +316,7 @@ class CommandRoutingTest {
             driver.reply(RecordKind.DONE, "a", "k", 2, "1:10", Map.of());
             assertThat(driver.readIds(REDELIVERY)).containsExactly("b");
             // The DONE reply applied only to the old revision, so the row is still scheduled.
-            driver.advance(Duration.ofHours(1));
+            driver.advanceAndMark(Duration.ofHours(1));
             List<RouterTestDriver.OutputRecord> due = driver.read(COMMANDS);
             assertThat(due).extracting(RouterTestDriver.OutputRecord::id).containsExactly("a");
             assertThat(due.get(0).text(TURN)).isEqualTo("3");

@@ -29,24 +29,11 @@ class DueOrderTest {
             command(driver, "at 120", 3, 120);
             command(driver, "committed at 90", 90, 4);
             command(driver, "at 150", 91, 150);
-            driver.advance(Duration.ofSeconds(2));
+            driver.advanceAndMark(Duration.ofSeconds(2));
+            driver.advance(Duration.ofSeconds(1));
 
             assertThat(driver.readIds(COMMANDS))
                     .containsExactly("at 60", "committed at 90", "at 120", "at 150", "at 180");
-        }
-    }
-
-    @Test
-    void pauseOfTheRouterDoesNotEndTheBacklog() {
-        try (RouterTestDriver driver = new RouterTestDriver(CONTEXT)) {
-            driver.advance(HOUR);
-            command(driver, "at 180", 1, 180);
-            OutputLimit.ofThread().onInputDelayed();
-            driver.advance(Duration.ofSeconds(10));
-            command(driver, "at 60", 2, 60);
-            driver.advance(Duration.ofSeconds(2));
-
-            assertThat(driver.readIds(COMMANDS)).containsExactly("at 60", "at 180");
         }
     }
 
@@ -91,6 +78,7 @@ class DueOrderTest {
             driver.clock.advance(Duration.ofSeconds(20));
             command(driver, "at once", 17, 17);
             command(driver, "a second later", 17, 18);
+            driver.advanceAndMark(HOUR);
             driver.advance(HOUR);
 
             assertThat(driver.readIds(COMMANDS)).endsWith("burst 299", "at once", "a second later");
@@ -119,20 +107,15 @@ class DueOrderTest {
     }
 
     @Test
-    void backlogDelaysCommandsAtMostOneMinuteAndNeverRetries() {
+    void commandThatWaitsForItsSourceDelaysNoRetry() {
         try (RouterTestDriver driver = new RouterTestDriver(CONTEXT)) {
             driver.advance(HOUR);
             command(driver, "overdue", 0, 1_000);
             driver.reply(RecordKind.FAILED, "retry", "other", 1, "1:10", Map.of(HeaderName.WAIT, "500"));
             driver.advance(Duration.ofMillis(500));
-            assertThat(driver.readIds("shop.commands.redelivery")).containsExactly("retry");
 
-            for (int second = 1; second <= 60; second++) {
-                command(driver, "backlog", second, second);
-                assertThat(driver.readIds(COMMANDS)).containsExactly("backlog");
-                driver.advance(Duration.ofSeconds(1));
-            }
-            assertThat(driver.readIds(COMMANDS)).containsExactly("overdue");
+            assertThat(driver.readIds("shop.commands.redelivery")).containsExactly("retry");
+            assertThat(driver.readIds(COMMANDS)).isEmpty();
         }
     }
 
@@ -146,8 +129,7 @@ class DueOrderTest {
         }
         try (RouterTestDriver driver = new RouterTestDriver(
                 stores, new RouterTestDriver.InstanceSettings(List.of(), RouterTestDriver.MAX_BYTES))) {
-            driver.advance(HOUR);
-            driver.advance(HOUR);
+            driver.advanceAndMark(HOUR);
 
             assertThat(driver.read(COMMANDS))
                     .extracting(out -> out.text(HeaderName.SEQ))

@@ -9,12 +9,16 @@ import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.header.Mark;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.RecordKind;
+import io.tailrace.kafka.store.ByteWriter;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import org.apache.kafka.common.utils.Bytes;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests how commands follow the clock of their source. Times are seconds after {@link RouterTestDriver#START}. */
 class MarksTest {
@@ -22,6 +26,14 @@ class MarksTest {
     private static final String SHOP = "shop/shop";
     private static final String BOOKS = "shop/books";
     private static final Duration DAY = Duration.ofDays(1);
+
+    /** The key of the source's clock in the store {@code past}. */
+    private static final Bytes CLOCK_OF_SHOP = Bytes.wrap(new ByteWriter(16)
+            .writeByte(7)
+            .writeByte(1)
+            .writeString(SHOP)
+            .toBytes()
+            .array());
 
     private RouterTestDriver driver = new RouterTestDriver(CONTEXT);
 
@@ -44,6 +56,60 @@ class MarksTest {
         mark(SHOP, 60);
         assertThat(dispatched()).containsExactly("paid", "cancel");
         assertThat(driver.read("shop.commands.dlq")).isEmpty();
+    }
+
+    /** Release 0.7 stored no clock. Release 0.8 stored a 0 for a source whose engine had sent no mark. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void storedCommandDoesNotOvertakeABacklogWithoutMarks(boolean hasStoredClock) {
+        command(SHOP, "cancel", "k", 0, 60);
+        PreloadedStores stores = driver.copyStores();
+        stores.entriesOf("past").remove(CLOCK_OF_SHOP);
+        if (hasStoredClock) {
+            ByteWriter clock = new ByteWriter(16).writeByte(1).writeByte(0).writeLong(0);
+            stores.put("past", CLOCK_OF_SHOP, clock.toBytes().array());
+        }
+        restart(stores);
+        driver.advance(DAY);
+        driver.advance(DAY);
+        command(SHOP, "reserved", "k", 58, 58);
+        driver.advance(DAY);
+        command(SHOP, "paid", "k", 59, 59);
+        mark(SHOP, 60);
+
+        assertThat(dispatched()).containsExactly("reserved", "paid", "cancel");
+    }
+
+    @Test
+    void releaseOutlastsARestartAndEndsWithTheSourcesNextRecord() {
+        command(SHOP, "overdue", "k", 0, 60);
+        command(SHOP, "in two days", "k", 0, 2 * 86_400);
+        command(SHOP, "in three days", "k", 0, 3 * 86_400);
+        command(BOOKS, "not released", "k", 0, 60);
+        driver.advance(DAY);
+        release(SHOP);
+        driver.advance(Duration.ofSeconds(1));
+        assertThat(dispatched()).containsExactly("overdue");
+
+        restart();
+        driver.advance(DAY.multipliedBy(2));
+        driver.advance(Duration.ofSeconds(1));
+        assertThat(dispatched()).containsExactly("in two days");
+
+        command(SHOP, "backlog", "k", 100, 100);
+        driver.advance(DAY);
+        driver.advance(DAY);
+        assertThat(dispatched()).containsExactly("backlog");
+    }
+
+    /** A router of release 0.8 waits for a source only if the byte after the version is 1. */
+    @Test
+    void storedClockTellsTheLastReleaseWhetherToWait() {
+        command(SHOP, "cancel", "k", 0, 60);
+        assertThat(driver.copyStores().entriesOf("past").get(CLOCK_OF_SHOP)).startsWith(1, 1);
+
+        release(SHOP);
+        assertThat(driver.copyStores().entriesOf("past").get(CLOCK_OF_SHOP)).startsWith(1, 2);
     }
 
     @Test
@@ -133,7 +199,10 @@ class MarksTest {
     }
 
     private void restart() {
-        PreloadedStores stores = driver.copyStores();
+        restart(driver.copyStores());
+    }
+
+    private void restart(PreloadedStores stores) {
         driver.close();
         driver = new RouterTestDriver(
                 stores, new RouterTestDriver.InstanceSettings(List.of(), RouterTestDriver.MAX_BYTES));
@@ -141,6 +210,15 @@ class MarksTest {
 
     private List<String> dispatched() {
         return driver.readIds("shop.commands");
+    }
+
+    private void release(String source) {
+        Headers request = Headers.builder()
+                .put(HeaderName.KIND, RecordKind.CONTROL.text())
+                .put(HeaderName.CONTROL, "forget")
+                .put(HeaderName.CE_SOURCE, source)
+                .build();
+        driver.pipe(driver.topics.retry(Topics.EVENTS), request, "k", null);
     }
 
     private void mark(String source, int committed) {

@@ -164,7 +164,7 @@ class RecordFailureTest {
     }
 
     private static RawRecord scheduledCommand(String id, long offset, Instant runAt) {
-        Headers headers = RouterTestDriver.rawHeaders(id, "ship-order", "k", RecordKind.COMMAND).toBuilder()
+        Headers headers = RouterTestDriver.rawHeaders(id, "ship-order", null, RecordKind.COMMAND).toBuilder()
                 .put(HeaderName.NOT_BEFORE, runAt.toEpochMilli())
                 .build();
         return new RawRecord("shop.raw.commands", 0, offset, Bytes.utf8("k"), Bytes.utf8("payload"), headers);

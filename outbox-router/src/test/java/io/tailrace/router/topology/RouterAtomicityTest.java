@@ -70,7 +70,7 @@ class RouterAtomicityTest {
                     "k",
                     "mended"),
             driver -> driver.sendCommand("later", "ship-order", "k", RouterTestDriver.START.plusSeconds(60)),
-            driver -> driver.advance(Duration.ofSeconds(60)),
+            driver -> driver.advanceAndMark(Duration.ofSeconds(60)),
             driver -> driver.reply(RecordKind.FAILED, "c", "k", 1, "1:10", Map.of(WAIT, "1000")),
             driver -> driver.reply(RecordKind.BEHIND, "d", "k", 1, "1:11", Map.of(BEHIND, "c")),
             driver -> driver.advance(Duration.ofSeconds(1)),

@@ -106,7 +106,7 @@ class RouterMetricValuesTest {
             assertThat(counter(driver, "dispatched", "commands")).isEqualTo(1);
 
             driver.sendCommand("d", "ship-order", "j", driver.clock.instant().plusSeconds(1));
-            driver.advance(Duration.ofMillis(1_200));
+            driver.advanceAndMark(Duration.ofMillis(1_200));
             assertThat(counter(driver, "routed", "commands")).isEqualTo(1);
             assertThat(millis(driver, "lateness")).isEqualTo(200);
         }

@@ -7,6 +7,7 @@ import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
+import io.tailrace.contract.header.Mark;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.RecordKind;
@@ -62,9 +63,6 @@ public final class RouterTestDriver implements AutoCloseable {
     private static final DeadLetterFormat DEAD_LETTER_FORMAT = new DeadLetterFormat(MAX_BYTES + (64 << 10), false);
 
     public static final Instant START = Instant.parse("2026-01-01T00:00:00Z");
-
-    static final List<SubscriptionConfig> SUBSCRIPTIONS =
-            List.of(new SubscriptionConfig(SUBSCRIPTION, List.of("sales.subscribed")));
 
     final MutableClock clock = MutableClock.at(START);
     public final Map<String, DestinationStatus> destinations = new HashMap<>();
@@ -292,6 +290,12 @@ public final class RouterTestDriver implements AutoCloseable {
     void advance(Duration time) {
         clock.advance(time);
         driver.advanceWallClockTime(time);
+    }
+
+    /** Advances the clock, and sends the mark that an engine writes at that time. */
+    void advanceAndMark(Duration time) {
+        advance(time);
+        pipe(topics.rawCommands(), Mark.headers("shop/shop", 1, clock.instant().toString()), "mark-0", null);
     }
 
     /** Returns the records written to a topic since the last read. */

@@ -59,9 +59,9 @@ class WaitingRowLifecycleTest {
             driver.sendControl("reschedule", "moved", "k", 0, null, START.plusSeconds(60));
             driver.sendControl("reschedule", "moved", "k", 0, null, START.plusSeconds(90));
             assertThat(driver.storeSize("due")).isEqualTo(1);
-            driver.advance(Duration.ofSeconds(89));
+            driver.advanceAndMark(Duration.ofSeconds(89));
             assertThat(driver.readIds(COMMANDS)).isEmpty();
-            driver.advance(Duration.ofSeconds(1));
+            driver.advanceAndMark(Duration.ofSeconds(1));
             assertThat(driver.readIds(COMMANDS)).containsExactly("moved");
             assertStoresEmpty(driver);
         }
@@ -76,7 +76,7 @@ class WaitingRowLifecycleTest {
         try (RouterTestDriver driver = new RouterTestDriver(CONTEXT)) {
             driver.sendControl("reschedule", "a", "k", 0, null, START.plusSeconds(60));
             replyEarly(driver, "a", Duration.ofDays(30));
-            driver.advance(Duration.ofSeconds(60));
+            driver.advanceAndMark(Duration.ofSeconds(60));
             assertThat(driver.readIds(COMMANDS)).containsExactly("a");
             replyEarly(driver, "a", Duration.ofSeconds(60));
             driver.advance(Duration.ofSeconds(60));
@@ -172,7 +172,7 @@ class WaitingRowLifecycleTest {
             driver.reply(RecordKind.DONE, "reminder", "k", 2, "1:1", Map.of());
             assertThat(driver.readIds(REDELIVERY)).containsExactly("payment");
             driver.reply(RecordKind.DONE, "payment", "k", 1, "1:2", Map.of());
-            driver.advance(Duration.ofDays(30));
+            driver.advanceAndMark(Duration.ofDays(30));
             List<OutputRecord> due = driver.read(COMMANDS);
             assertThat(due).extracting(OutputRecord::id).containsExactly("reminder");
             assertThat(due.get(0).text(TURN)).isEqualTo("3");
@@ -222,9 +222,9 @@ class WaitingRowLifecycleTest {
             stores = driver.copyStores();
         }
         try (RouterTestDriver driver = new RouterTestDriver(stores, new InstanceSettings(List.of(), 300_000))) {
-            driver.advance(Duration.ofMinutes(1));
+            driver.advanceAndMark(Duration.ofMinutes(1));
             // An overdue command first waits for a backlog.
-            driver.advance(Duration.ofSeconds(2));
+            driver.advanceAndMark(Duration.ofSeconds(2));
             OutputRecord due = driver.read(COMMANDS).get(0);
             assertThat(due.value()).isNull();
             assertThat(due.text(PAYLOAD)).isEqualTo("omitted");
