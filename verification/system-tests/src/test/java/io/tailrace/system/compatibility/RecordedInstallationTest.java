@@ -307,7 +307,7 @@ class RecordedInstallationTest {
     }
 
     /** Points the recorded position at the WAL and the publication of the test's database. All other fields stay as recorded. */
-    private static void movePosition(TestApplication app, String bootstrapServers) throws Exception {
+    static void movePosition(TestApplication app, String bootstrapServers) throws Exception {
         var last = TopicReader.on(bootstrapServers).read(ArchivedInstallation.NAME + ".positions").stream()
                 .reduce((before, after) -> after)
                 .orElseThrow();

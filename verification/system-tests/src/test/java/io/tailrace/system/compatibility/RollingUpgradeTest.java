@@ -1,7 +1,6 @@
 package io.tailrace.system.compatibility;
 
 import static io.tailrace.system.compatibility.TwoContextLoad.ORDER;
-import static io.tailrace.system.compatibility.TwoContextLoad.PAYMENT;
 import static io.tailrace.system.compatibility.TwoContextLoad.TIMEOUT;
 import static io.tailrace.system.fixture.BillingHandler.BILLING;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -17,7 +16,6 @@ import io.tailrace.executor.handler.EventContext;
 import io.tailrace.executor.handler.EventHandler;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.handler.Result;
-import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.kafka.client.KafkaHeaders;
 import io.tailrace.kafka.subscription.CatchUp;
 import io.tailrace.kafka.subscription.Enrollment;
@@ -48,13 +46,10 @@ import java.sql.Statement;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.apache.kafka.clients.admin.Admin;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIf;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -132,7 +127,7 @@ class RollingUpgradeTest {
     }
 
     @Test
-    void routerOfTheReleasePassesOverMarks(Stack stack) throws Exception {
+    void routerOfTheReleaseFollowsTheMarksOfThisBuild(Stack stack) throws Exception {
         TestApplication app = TestApplication.create(stack);
         try (TestPipeline pipeline = TestPipeline.migrated(stack, each -> each)) {
             pipeline.startChild(PipelineStage.ROUTER, releaseClassPath()).awaitReady();
@@ -234,20 +229,13 @@ class RollingUpgradeTest {
         }
     }
 
-    /** Whether the release's subscriptions read the destinations. Earlier releases lack what these tests use. */
-    static boolean isLastWithoutStream() {
-        return Files.exists(Path.of(System.getProperty(RELEASE, ""), "broker-0.7.0.jar"));
-    }
-
     @Test
-    @EnabledIf("isLastWithoutStream")
-    void subscriptionMovesToTheStreamUnderLoadAndThroughKills(Stack stack) throws Exception {
+    void subscriptionKeepsItsOrderUnderLoadAndThroughKills(Stack stack) throws Exception {
         TestApplication app = TestApplication.create(new SqlRunner(stack.jdbcUrl()));
         Path current = BillingHandler.writeServiceFile(directory.resolve("handlers"));
         Path release = Path.of(releaseClassPath() + File.pathSeparator + current);
         try (TestPipeline pipeline = installRelease(stack);
-                TwoContextLoad load = new TwoContextLoad(stack);
-                Connection gate = stack.connect()) {
+                TwoContextLoad load = new TwoContextLoad(stack)) {
             pipeline.startChild(PipelineStage.ROUTER, release);
             ChildPart oldEngine = pipeline.startChild(PipelineStage.ENGINE, release);
             ChildPart oldExecutor = pipeline.startChildBeside(PipelineStage.EXECUTOR, release);
@@ -256,36 +244,11 @@ class RollingUpgradeTest {
 
             pipeline.run("db migrate");
             pipeline.startChild(PipelineStage.ROUTER, current).awaitReady();
-            ChildPart executor = pipeline.startChild(PipelineStage.EXECUTOR, current);
-            executor.awaitReady();
-            assertThat(executor.readiness()).anyMatch(line -> line.contains("once its older executors have stopped"));
             load.awaitFlow(BILLING);
-            assertThat(enrollment(pipeline)).isEmpty();
-
-            // These events keep the catch-up from ending, and the later ones of their keys are its backlog.
-            SqlRunner.execute(gate, "DO 'BEGIN PERFORM pg_advisory_lock(7); END'");
-            load.beginKey("slow-order", ORDER, "{\"lock\":7}");
-            load.beginKey("slow-payment", PAYMENT, "{\"lock\":7}");
+            pipeline.startChild(PipelineStage.EXECUTOR, current).awaitReady();
             load.awaitFlow(BILLING);
             oldExecutor.kill();
-            for (int round = 0; round < 10; round++) {
-                load.insertRound();
-            }
-            await("the catch-up is planned")
-                    .atMost(TIMEOUT)
-                    .until(() -> !topicsOfCatchUp(pipeline).isEmpty());
-            int lastInDestinations = load.insertRound();
-            await("the catch-up runs")
-                    .atMost(TIMEOUT)
-                    .until(() -> executor.console().contains("reads events from the topics"));
-            executor.kill();
-            pipeline.startChild(PipelineStage.ROUTER, current);
-            assertThat(topicsOfCatchUp(pipeline))
-                    .contains(pipeline.destination("orders"), pipeline.destination("payments"));
-            pipeline.startChild(PipelineStage.EXECUTOR, current).awaitReady();
-            SqlRunner.execute(gate, "DO 'BEGIN PERFORM pg_advisory_unlock(7); END'");
             load.awaitFlow(BILLING);
-            assertThat(topicsOfCatchUp(pipeline)).isEmpty();
             oldEngine.stop();
             pipeline.start(PipelineStage.ENGINE);
 
@@ -293,8 +256,8 @@ class RollingUpgradeTest {
                 ledger.start();
                 load.awaitFlow(LEDGER);
                 releaseThreeKeys(app, pipeline);
-                load.assertOnceAndInOrder(BILLING, lastInDestinations);
-                load.assertOnceAndInOrder(LEDGER, 0);
+                load.assertOnceAndInOrder(BILLING);
+                load.assertOnceAndInOrder(LEDGER);
             }
         }
     }
@@ -328,7 +291,6 @@ class RollingUpgradeTest {
 
     /** Each process has all three parts, so the first new executor meets routers and executors of the release. */
     @Test
-    @EnabledIf("isLastWithoutStream")
     void processesWithAllPartsAreReplacedOneByOne(Stack stack) throws Exception {
         TestApplication.create(new SqlRunner(stack.jdbcUrl()));
         Path current = BillingHandler.writeServiceFile(directory.resolve("handlers"));
@@ -345,8 +307,7 @@ class RollingUpgradeTest {
                 load.awaitFlow(BILLING);
             }
 
-            assertThat(enrollment(pipeline).orElseThrow().isConfirmed()).isTrue();
-            load.assertOnceAndInOrder(BILLING, load.insertRound());
+            load.assertOnceAndInOrder(BILLING);
         }
     }
 
@@ -362,57 +323,37 @@ class RollingUpgradeTest {
                 .with("router.state-directory", directory.resolve(name).toString());
     }
 
+    /** The release has opened a stopped 0.7, and is replaced while its subscription still reads the destinations. */
     @Test
-    @EnabledIf("isLastWithoutStream")
-    void partsOfTheReleaseAreRefusedAfterTheSwitch(Stack stack) throws Exception {
-        TestApplication.create(new SqlRunner(stack.jdbcUrl()));
+    void subscriptionFinishesTheCatchUpThatTheReleaseHasBegun(Stack stack) throws Exception {
         Path current = BillingHandler.writeServiceFile(directory.resolve("handlers"));
         Path release = Path.of(releaseClassPath() + File.pathSeparator + current);
-        Handlers handlers = Handlers.builder().add(new BillingHandler()).build();
-        try (TestPipeline pipeline = installRelease(stack);
-                TwoContextLoad load = new TwoContextLoad(stack)) {
-            ChildPart old = pipeline.startAllInChild(release);
-            load.awaitFlow(BILLING);
-            old.stop();
-            pipeline.run("db migrate");
-            pipeline.start(PipelineStage.ROUTER, PipelineStage.ENGINE);
-            pipeline.launch(PipelineStage.EXECUTOR, pipeline.newExecutor(handlers));
-            load.awaitFlow(BILLING);
-            int lastInDestinations = load.insertRound();
-            awaitNoOffsetsOfDestinations(pipeline);
+        try (ArchivedInstallation installation = RecordedBacklogTest.restore(stack, directory);
+                TestPipeline pipeline = TestPipeline.migrated(stack, installation.settings());
+                Connection gate = stack.connect()) {
+            TestApplication app = TestApplication.attach(stack);
+            pipeline.configure(settings -> RecordedBacklogTest.settings(settings)
+                    .with("executor.handler-timeout", "4m")
+                    .sessionTimeout(Duration.ofSeconds(6)));
+            SqlRunner.execute(gate, "DO 'BEGIN PERFORM pg_advisory_lock(%d); END'".formatted(RecordedBacklogTest.LOCK));
+            pipeline.startChild(PipelineStage.ROUTER, release).awaitReady();
+            pipeline.startChild(PipelineStage.EXECUTOR, release);
+            await("the catch-up runs")
+                    .atMost(TIMEOUT)
+                    .until(() ->
+                            app.queryLong("SELECT count(*) FROM pg_locks WHERE locktype = 'advisory' AND NOT granted")
+                                    > 0);
+            RecordedBacklogTest.insertNewEvents(app);
 
-            pipeline.configure(settings -> asRouter(settings, "returned"));
-            assertRouterIsBarred(pipeline, release);
-            load.awaitFlow(BILLING);
-            pipeline.stop(PipelineStage.ROUTER);
-            int routed = stack.reader().read(pipeline.destination("orders")).size();
-            assertRouterIsBarred(pipeline, release);
-            assertThat(stack.reader().read(pipeline.destination("orders"))).hasSize(routed);
-            pipeline.start(PipelineStage.ROUTER);
-            load.awaitFlow(BILLING);
+            pipeline.startChild(PipelineStage.ROUTER, current).awaitReady();
+            pipeline.startChild(PipelineStage.EXECUTOR, current).awaitReady();
+            pipeline.start(PipelineStage.ENGINE);
+            assertThat(topicsOfCatchUp(pipeline))
+                    .contains(pipeline.destination("shop"), pipeline.destination("payments"));
+            SqlRunner.execute(gate, "DO 'BEGIN PERFORM pg_advisory_unlock_all(); END'");
 
-            ChildPart executor = pipeline.startChild(PipelineStage.EXECUTOR, release);
-            assertThat(executor.awaitExit()).isNotZero();
-            assertThat(executor.console()).contains("has run before but has no offset");
-            load.assertOnceAndInOrder(BILLING, lastInDestinations);
+            RecordedBacklogTest.assertOnceAndInOrder(app);
         }
-    }
-
-    private static void awaitNoOffsetsOfDestinations(TestPipeline pipeline) {
-        TailraceConfig config = pipeline.config();
-        String group = config.namespace().executorGroup(BILLING, config.source().name());
-        try (Admin admin = pipeline.stack().admin()) {
-            await().atMost(TIMEOUT)
-                    .untilAsserted(() -> assertThat(
-                                    AdminCalls.committedOffsets(admin, group).keySet())
-                            .noneMatch(partition -> partition.topic().equals(pipeline.destination("orders"))));
-        }
-    }
-
-    private static void assertRouterIsBarred(TestPipeline pipeline, Path release) {
-        ChildPart router = pipeline.startChild(PipelineStage.ROUTER, release);
-        assertThat(router.awaitExit()).isNotZero();
-        assertThat(router.console()).contains("upgrade-this-router-because-the-subscriptions-need-their-stream");
     }
 
     /** Creates the release's schema, and configures a subscription over three contexts, of which two have a route. */
@@ -422,7 +363,6 @@ class RollingUpgradeTest {
                 .subscription(BILLING, "orders.*", "payments.*", "refunds.*")
                 .with("subscriptions." + BILLING + ".on-dead-letter", "halt-key")
                 .with("router.routes.on-dead-letter", "halt-key")
-                .with("executor.handler-timeout", "4m")
                 .sessionTimeout(Duration.ofSeconds(6));
         runReleaseDbVerb(
                 "migrate",
@@ -432,14 +372,11 @@ class RollingUpgradeTest {
         return TestPipeline.unmigrated(stack, change);
     }
 
-    private static Optional<Enrollment> enrollment(TestPipeline pipeline) {
-        return new Enrollments(pipeline.config()).read(BILLING);
-    }
-
     private static List<String> topicsOfCatchUp(TestPipeline pipeline) {
-        return enrollment(pipeline).flatMap(Enrollment::catchUp).flatMap(CatchUp::ranges).orElse(List.of()).stream()
-                .map(range -> range.partition().topic())
-                .toList();
+        return new Enrollments(pipeline.config())
+                .read(BILLING).flatMap(Enrollment::catchUp).flatMap(CatchUp::ranges).orElse(List.of()).stream()
+                        .map(range -> range.partition().topic())
+                        .toList();
     }
 
     private static CommandExecutor newSubscription(TestPipeline pipeline) {

@@ -37,10 +37,9 @@ final class TwoContextLoad implements AutoCloseable {
                 AND NOT EXISTS (SELECT FROM app.effect WHERE command_id = o.id AND channel = '%s')""";
 
     private static final String OVERTAKEN = """
-            WITH ran AS (SELECT seq, key, n, event_name FROM app.effect JOIN tailrace.outbox o ON o.id = command_id
-                WHERE channel = '%s')
+            WITH ran AS (SELECT seq, key, n FROM app.effect WHERE channel = '%s')
             SELECT format('%%s: %%s before %%s', key, early.n, late.n) FROM ran early JOIN ran late USING (key)
-            WHERE early.seq < late.seq AND early.n > late.n AND (early.event_name = late.event_name OR early.n > %d)
+            WHERE early.seq < late.seq AND early.n > late.n
             LIMIT 10""";
 
     private final SqlRunner sql;
@@ -68,7 +67,7 @@ final class TwoContextLoad implements AutoCloseable {
     }
 
     /** Commits two events for each key, and returns the last number. */
-    synchronized int insertRound() throws SQLException {
+    private synchronized int insertRound() throws SQLException {
         for (String key : keys) {
             insertPair(key);
         }
@@ -89,18 +88,14 @@ final class TwoContextLoad implements AutoCloseable {
         awaitHandled(subscription, FREE, insertRound());
     }
 
-    /**
-     * Ends the load, and checks that each event takes effect once, and in the order of its key and name.
-     *
-     * @param unorderedUpTo the last event that may overtake one of the other context
-     */
-    void assertOnceAndInOrder(String subscription, int unorderedUpTo) throws SQLException {
+    /** Ends the load, and checks that each event takes effect once, and in the order of its key. */
+    void assertOnceAndInOrder(String subscription) throws SQLException {
         writer.close();
         writer.requireHealthy();
         awaitHandled(subscription, "", insertRound());
         assertThat(sql.texts("SELECT command_id FROM app.effect WHERE channel = '" + subscription + "'"))
                 .doesNotHaveDuplicates();
-        assertThat(sql.texts(OVERTAKEN.formatted(subscription, unorderedUpTo))).isEmpty();
+        assertThat(sql.texts(OVERTAKEN.formatted(subscription))).isEmpty();
     }
 
     private void awaitHandled(String subscription, String keyPrefix, int upTo) {
