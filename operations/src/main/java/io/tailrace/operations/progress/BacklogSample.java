@@ -83,13 +83,14 @@ final class BacklogSample {
         return records == 0 ? 1 : (double) rows / (sampledUpTo - backlog.firstOffset());
     }
 
-    /** Assumes that the listed keys go on beyond the sample as they do within it. */
+    /** Assumes that the listed keys go on beyond the sample as they do within it, but no row lacks an offset. */
     double unfinishedRows() {
         long readUpTo = backlog.progress().readUpTo();
         int listed = backlog.progress().unfinished().size();
         double factor = (double) offsetsAfterListed(readUpTo)
                 / Math.max(1, offsetsAfterListed(Math.min(sampledUpTo, readUpTo)));
-        return listed + rowsBehindListed * factor + (backlog.records() - listed) * rowsPerOffset();
+        double estimate = listed + rowsBehindListed * factor + (backlog.records() - listed) * rowsPerOffset();
+        return Math.min(estimate, Math.max(listed, backlog.end() - backlog.firstOffset()));
     }
 
     private long offsetsAfterListed(long end) {

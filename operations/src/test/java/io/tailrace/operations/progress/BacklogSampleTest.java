@@ -32,6 +32,19 @@ class BacklogSampleTest {
     }
 
     @Test
+    void estimatesNoMoreRowsThanThereAreOffsets() {
+        // The sample has only the first of the listed keys, and all of its rows belong to that key.
+        List<Long> heads = LongStream.concat(LongStream.of(0), LongStream.range(1_000, 1_200))
+                .boxed()
+                .toList();
+        var progress = new OffsetMetadata(true, 0, END, heads);
+        var sample = new BacklogSample(new PartitionBacklog(progress, 0, OptionalLong.of(0), 1, END), any -> true, 0);
+        LongStream.range(0, 1_000).forEach(offset -> sample.add(record(offset, "hot")));
+
+        assertThat(sample.unfinishedRows()).isEqualTo(END);
+    }
+
+    @Test
     void leavesOutTheEventsOfOtherSubscriptions() {
 
         assertThat(estimate(
