@@ -24,6 +24,7 @@ public final class StateSql {
     /**
      * The first condition that holds decides. An external handler holds a lease, and any other the row's lock. The
      * lock on a row that is not due belongs to an application that changes it. A row without a place counts as last in its key, because its place will be higher than all existing ones.
+     * A row is compared with its key's first place, because for an EXISTS the planner may read the whole queue for each row.
      */
     private static final String STATE = """
             CASE WHEN c.status = 'DEAD' AND c.halts THEN 'STOPPED'
@@ -34,8 +35,8 @@ public final class StateSql {
                  WHEN c.hold IS NULL AND ${run_at c} > statement_timestamp() THEN 'SCHEDULED'
                  WHEN NOT starts_with(c.hold, '${limit_prefix}') OR ${is_paused} THEN 'PAUSED'
                  WHEN c.hold IS NULL AND c.not_before > statement_timestamp() THEN 'RETRYING'
-                 WHEN EXISTS (SELECT FROM ${table} w WHERE ${same_key w c}
-                                 AND w.place < coalesce(c.place, 9223372036854775807) AND ${blocks_key w}) THEN 'BLOCKED'
+                 WHEN coalesce(c.place, 9223372036854775807) > (SELECT w.place FROM ${table} w
+                          WHERE ${same_key w c} AND ${blocks_key w} ORDER BY w.place LIMIT 1) THEN 'BLOCKED'
                  WHEN c.hold IS NOT NULL OR ${is_delayed} THEN 'LIMITED'
                  ELSE 'DUE' END""";
 
