@@ -11,7 +11,9 @@ import io.tailrace.operations.deadletter.DeadLetterFilter;
 import io.tailrace.operations.replay.DeadLetterAdmin;
 import java.io.PrintWriter;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.KafkaException;
@@ -51,8 +53,12 @@ final class DlqChannels {
         }
     }
 
-    /** Returns the one dead letter of all channels that matches, and refuses if there is none or there may be more. */
-    DeadLetter findOnly(DeadLetterAdmin deadLetters, DeadLetterFilter filter) {
+    /**
+     * Returns the dead letters of the one row that matches, and refuses if there is none or there may be more.
+     *
+     * @param areNamed whether the operator has named the channels, without which only one may have a letter
+     */
+    List<DeadLetter> findOneRow(DeadLetterAdmin deadLetters, DeadLetterFilter filter, boolean areNamed) {
         List<DeadLetter> found = new ArrayList<>();
         forEach(channel -> found.addAll(deadLetters.listWithoutPayloads(channel, filter)));
         if (hasFailed) {
@@ -62,17 +68,26 @@ final class DlqChannels {
         if (found.isEmpty()) {
             throw new StartRefused("no dead letter has this id, so nothing was corrected: see tailrace dlq list");
         }
-        if (found.size() > 1) {
-            throw new StartRefused(
-                    "%d dead letters have this id, in %s. Choose one with --channel, or by the letter id that dlq show prints"
-                            .formatted(
-                                    found.size(),
-                                    found.stream()
-                                            .map(DeadLetter::channel)
-                                            .distinct()
-                                            .collect(Collectors.joining(", "))));
+        // An event has the same letter id in every subscription.
+        Map<String, String> channelsByLetter = found.stream()
+                .collect(Collectors.groupingBy(
+                        DeadLetter::letterId,
+                        LinkedHashMap::new,
+                        Collectors.mapping(DeadLetter::channel, Collectors.joining(","))));
+        if (channelsByLetter.size() > 1) {
+            throw new StartRefused("%d different rows have this id. Give one of these instead: %s"
+                    .formatted(
+                            channelsByLetter.size(),
+                            channelsByLetter.entrySet().stream()
+                                    .map(each -> SafeText.singleLine(each.getKey()) + " --channel=" + each.getValue())
+                                    .collect(Collectors.joining("; "))));
         }
-        return found.get(0);
+        if (found.size() > 1 && !areNamed) {
+            throw new StartRefused(
+                    "The row is a dead letter in several channels. Name those to correct, or all with --channel="
+                            + channelsByLetter.get(found.getFirst().letterId()));
+        }
+        return found;
     }
 
     List<String> remaining() {

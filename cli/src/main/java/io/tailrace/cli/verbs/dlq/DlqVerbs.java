@@ -28,6 +28,7 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
@@ -97,8 +98,8 @@ public final class DlqVerbs extends Verb.Group {
         @Option(
                 names = "--payload-file",
                 paramLabel = "<file>",
-                description = "Replay one dead letter of a command or a subscription with this file as its payload."
-                        + " No other channel gets it.")
+                description = "Replay one command, or one event in the subscriptions that --channel names, with this"
+                        + " file as its payload. No other channel gets it.")
         private @Nullable Path payloadFile;
 
         @Override
@@ -142,20 +143,31 @@ public final class DlqVerbs extends Verb.Group {
 
         private int replayCorrected(DeadLetterFilter requested, Path file) {
             if (requested.rowIds().size() != 1 || all || steps) {
-                throw new UsageError(
-                        "--payload-file corrects one dead letter: give one id, and neither --all nor --steps");
+                throw new UsageError("--payload-file corrects one row: give one id, and neither --all nor --steps");
             }
             Bytes payload = PayloadFile.read(file);
             TailraceConfig loadedConfig = config.readAndDiscover(ServerProbe.KAFKA, ServerProbe.POSTGRES);
             DeadLetterAdmin deadLetters = new DeadLetterAdmin(loadedConfig);
-            DeadLetter letter = new DlqChannels(selection.channels(loadedConfig), deadLetters, err())
-                    .findOnly(deadLetters, requested.withSources(config.sourceFilter(loadedConfig)));
-            CorrectedReplay replay = new CorrectedReplay(loadedConfig, letter, newRequest());
+            List<DeadLetter> letters = new DlqChannels(selection.channels(loadedConfig), deadLetters, err())
+                    .findOneRow(
+                            deadLetters,
+                            requested.withSources(config.sourceFilter(loadedConfig)),
+                            selection.namesChannels());
+            Replay.OperatorRequest request = newRequest();
+            Map<String, CorrectedReplay> replays = new LinkedHashMap<>();
+            for (DeadLetter letter : letters) {
+                replays.put(letter.channel(), new CorrectedReplay(loadedConfig, letter, request));
+                if (letters.size() > 1) {
+                    // A refusal in one channel must come before the change of another.
+                    var trial = new Replay.OperatorRequest(request.id(), request.operator(), true);
+                    new CorrectedReplay(loadedConfig, letter, trial).run(payload);
+                }
+            }
             return applyToChannels(
                     loadedConfig,
-                    new DlqChannels(List.of(letter.channel()), deadLetters, err()),
+                    new DlqChannels(List.copyOf(replays.keySet()), deadLetters, err()),
                     "",
-                    channel -> replay.run(payload));
+                    channel -> Objects.requireNonNull(replays.get(channel)).run(payload));
         }
     }
 
