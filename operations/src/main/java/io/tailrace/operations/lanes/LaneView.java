@@ -1,28 +1,23 @@
 package io.tailrace.operations.lanes;
 
 import io.tailrace.contract.record.Place;
-import io.tailrace.kafka.read.ScanLimit;
-import io.tailrace.kafka.read.TopicScanner;
 import io.tailrace.kafka.store.LaneKey;
-import io.tailrace.kafka.store.RowState;
-import io.tailrace.kafka.store.StoredRowPrefix;
 import io.tailrace.operations.OperationFailedException;
 import io.tailrace.operations.StoredValues;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.function.BiPredicate;
 import java.util.function.Function;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
-import org.apache.kafka.common.TopicPartition;
 
 /**
  * The rows that wait in the router's lanes, rebuilt by applying the records of its changelog in order. The caller
- * chooses the rows, what is kept of each, and how the changelog is read. Not thread-safe.
+ * chooses the rows, what is kept of each, and how the changelog is read. For whole lanes of any length, use {@link
+ * LaneIndex}. Not thread-safe.
  *
  * @param <T> the value kept in memory for each row
  */
@@ -61,36 +56,7 @@ public final class LaneView<T> {
 
     /** Creates a view without a limit, which keeps of each row only whether it stops its key. */
     public static LaneView<Boolean> of(BiPredicate<LaneKey, Place> filter) {
-        return new LaneView<>(filter, LaneView::stopsKey, Integer.MAX_VALUE);
-    }
-
-    /** Like {@link #of}, for the rows of a channel that have an ordering key. */
-    public static LaneView<Boolean> ofKeys(String channel) {
-        return of((lane, place) ->
-                lane.type() == LaneKey.LaneType.KEYED && lane.channel().equals(channel));
-    }
-
-    /** A row in the layout of a newer router counts as waiting. */
-    private static boolean stopsKey(ConsumerRecord<byte[], byte[]> record) {
-        try {
-            return StoredValues.changelogValue(record, StoredRowPrefix::read).state() == RowState.STOPPED;
-        } catch (OperationFailedException e) {
-            return false;
-        }
-    }
-
-    /**
-     * Applies a partition up to its last stable offset. A missing changelog counts as empty.
-     *
-     * @return false if the limit expired before the end was reached
-     */
-    public boolean read(TopicScanner scanner, TopicPartition changelog, ScanLimit limit) {
-        if (scanner.partitionsIfAny(changelog.topic()).isEmpty()) {
-            return true;
-        }
-        List<TopicPartition> one = List.of(changelog);
-        return scanner.scan(scanner.beginningOffsets(one), scanner.endOffsets(one), limit, this::apply)
-                .isComplete();
+        return new LaneView<>(filter, LaneIndex::stopsKey, Integer.MAX_VALUE);
     }
 
     /**

@@ -20,8 +20,7 @@ import io.tailrace.kafka.topic.Horizon;
 import io.tailrace.kafka.topic.KeyPartitions;
 import io.tailrace.kafka.topic.PartitionHistory;
 import io.tailrace.operations.deadletter.DeadLetter;
-import io.tailrace.operations.lanes.LaneView;
-import io.tailrace.operations.lanes.LaneView.Location;
+import io.tailrace.operations.lanes.LaneIndex;
 import io.tailrace.operations.replay.Replay.NewerCount;
 import java.time.Duration;
 import java.util.Collections;
@@ -114,14 +113,16 @@ final class NewerEventCounter {
             Set<String> deadLetterIds,
             ScanLimit limit) {
         int present = partitionOf(letters.get(0), history.count());
-        LaneView<Boolean> waiting = LaneView.ofKeys(Topics.EVENTS);
+        LaneIndex waiting =
+                LaneIndex.of(letters.stream().map(NewerEventCounter::keyOf).collect(Collectors.toSet()));
         boolean isComplete = waiting.read(
                 scanner, new TopicPartition(StoredRowPrefix.changelog(config.namespace()), present), limit);
         Tally tally = new Tally(letters, deadLetterIds, waiting, present);
         Set<String> trimmed = new HashSet<>();
         for (int partition : history.partitionsOf(recordKey(letters.get(0)))) {
             Map<String, Long> firsts = firstNewerOffsets(history, letters, partition);
-            if (firsts.isEmpty()) {
+            // A waiting event that the index lacks would count as delivered.
+            if (firsts.isEmpty() || !waiting.isComplete()) {
                 continue;
             }
             TopicPartition from = new TopicPartition(rawTopic, partition);
@@ -190,10 +191,10 @@ final class NewerEventCounter {
         private final Map<LaneKey, NavigableMap<Place, Long>> counts = new HashMap<>();
 
         private final Set<String> deadLetterIds;
-        private final LaneView<Boolean> waiting;
+        private final LaneIndex waiting;
         private final int lanePartition;
 
-        Tally(List<DeadLetter> letters, Set<String> deadLetterIds, LaneView<Boolean> waiting, int lanePartition) {
+        Tally(List<DeadLetter> letters, Set<String> deadLetterIds, LaneIndex waiting, int lanePartition) {
             this.lanePartition = lanePartition;
             this.deadLetterIds = deadLetterIds;
             this.waiting = waiting;
@@ -220,7 +221,7 @@ final class NewerEventCounter {
                             Topics.EVENTS,
                             headers.text(HeaderName.CE_ID).orElse(""),
                             headers.with(HeaderName.SEQ, place.get().text())))
-                    || waiting.lane(key).containsKey(new Location(place.get(), lanePartition))) {
+                    || waiting.contains(key, place.get(), lanePartition)) {
                 return;
             }
             Place older = letters.lowerKey(place.get());

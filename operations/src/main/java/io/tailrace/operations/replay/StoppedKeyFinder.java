@@ -5,19 +5,19 @@ import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Place;
 import io.tailrace.kafka.read.ScanLimit;
 import io.tailrace.kafka.read.TopicScanner;
+import io.tailrace.kafka.store.LaneKey;
 import io.tailrace.kafka.store.StoredRowPrefix;
 import io.tailrace.kafka.topic.KeyPartitions;
 import io.tailrace.operations.OperationFailedException;
 import io.tailrace.operations.deadletter.DeadLetter;
-import io.tailrace.operations.lanes.LaneView;
-import io.tailrace.operations.lanes.LaneView.Location;
+import io.tailrace.operations.lanes.LaneIndex;
 import io.tailrace.operations.replay.DeadLetterRows.KeyStates;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.NavigableMap;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.TopicPartition;
@@ -90,8 +90,11 @@ public final class StoppedKeyFinder {
                 return new StoppedKeys(Map.of(), false);
             }
             int partitions = KeyPartitions.originalCount(config, existing);
-            LaneView<Boolean> rows = LaneView.ofKeys(keyed.get(0).channel());
-            ScanLimit limit = ScanLimit.total(READ_TIMEOUT);
+            Map<LaneKey, List<DeadLetter>> byLane =
+                    keyed.stream().collect(Collectors.groupingBy(NewerEventCounter::keyOf));
+            LaneIndex rows = LaneIndex.of(byLane.keySet());
+            // Not a total, because a key that stopped after a long lane is at the changelog's end.
+            ScanLimit limit = ScanLimit.idle(READ_TIMEOUT);
             boolean isComplete = true;
             Set<Integer> partitionsToRead = new HashSet<>();
             keyed.forEach(letter -> partitionsToRead.add(NewerEventCounter.partitionOf(letter, partitions)));
@@ -99,30 +102,29 @@ public final class StoppedKeyFinder {
                 isComplete &= rows.read(scanner, new TopicPartition(changelog, partition), limit);
             }
             Map<String, StoppedKey> stoppedKeys = new HashMap<>();
-            keyed.stream()
-                    .collect(Collectors.groupingBy(NewerEventCounter::keyOf))
-                    .forEach((key, keyLetters) -> {
-                        Map<Place, StoppedKey> stops = stopsOf(rows.lane(key));
-                        keyLetters.forEach(letter ->
-                                letter.place().map(stops::get).ifPresent(stop -> stoppedKeys.put(letter.key(), stop)));
-                    });
+            byLane.forEach((key, keyLetters) -> {
+                Map<Place, StoppedKey> stops = stopsOf(rows, key);
+                keyLetters.forEach(letter ->
+                        letter.place().map(stops::get).ifPresent(stop -> stoppedKeys.put(letter.key(), stop)));
+            });
             return new StoppedKeys(stoppedKeys, isComplete);
         }
     }
 
     /** Finds the rows that stop a lane, in one pass. */
-    private static Map<Place, StoppedKey> stopsOf(NavigableMap<Location, Boolean> lane) {
-        Map<Place, StoppedKey> stops = new HashMap<>();
-        long blockedRows = 0;
-        for (Map.Entry<Location, Boolean> row : lane.descendingMap().entrySet()) {
-            if (row.getValue()) {
-                stops.put(
-                        row.getKey().place(),
-                        new StoppedKey(blockedRows, lane.firstKey().equals(row.getKey())));
+    private static Map<Place, StoppedKey> stopsOf(LaneIndex rows, LaneKey lane) {
+        Map<Place, Long> waitingBefore = new LinkedHashMap<>();
+        long[] waiting = {0};
+        rows.forEachIn(LaneIndex.hash(lane), row -> {
+            if (row.stopsKey()) {
+                waitingBefore.put(Place.unpacked(row.slot().place()), waiting[0]);
             } else {
-                blockedRows++;
+                waiting[0]++;
             }
-        }
+        });
+        Map<Place, StoppedKey> stops = new HashMap<>();
+        waitingBefore.forEach((place, before) ->
+                stops.put(place, new StoppedKey(waiting[0] - before, before == 0 && stops.isEmpty())));
         return stops;
     }
 }

@@ -12,40 +12,48 @@ import io.tailrace.kafka.store.StoredRow;
 import io.tailrace.kafka.store.StoredRowPrefix;
 import io.tailrace.operations.RowState;
 import io.tailrace.operations.StoredValues;
-import io.tailrace.operations.lanes.LaneView;
-import io.tailrace.operations.lanes.LaneView.Location;
+import io.tailrace.operations.lanes.LaneIndex;
+import io.tailrace.operations.lanes.LaneIndex.Slot;
+import io.tailrace.operations.trace.WaitingEvents.Event;
 import io.tailrace.operations.trace.WaitingKey.Head;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
-import java.util.NavigableMap;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
 
-/** Lists the events that wait in the router, without payloads, by following its state changelog topic. Thread-safe. */
+/** Follows the changelog of the router's waiting rows, and takes snapshots of the events among them. Thread-safe. */
 final class EventLanes {
 
-    /** About 30 MB. */
-    private static final int MAX_ROWS = 100_000;
+    /** That many rows are kept decoded, in about 40 MB. Of the others, {@link WaitingEvents} fetches those that it needs. */
+    private static final int MAX_DECODED = 100_000;
 
-    /** How long a view that lacks rows is used before the changelog is read again. */
+    /** Each list of keys needs the heads of the lanes, so they have more room. */
+    private static final int MAX_DECODED_WITH_HEADS = 150_000;
+
+    /** How long an index that lacks rows is used before the changelog is read again. */
     private static final Duration PARTIAL_LIFETIME = Duration.ofMinutes(10);
 
     private final TailraceConfig config;
+    private final Set<String> channels;
     private final Secrets secrets;
     private final Clock clock = Clock.systemUTC();
-    private final LaneView<Head> view;
+    private final LaneIndex index;
+    private final Map<Slot, Event> decoded = new HashMap<>();
     private @Nullable TopicFollower changelog;
     private @Nullable Instant partialUntil;
 
     /** @param channels {@code events}, or names of subscriptions */
     EventLanes(TailraceConfig config, Set<String> channels) {
-        this.view = new LaneView<>((lane, place) -> channels.contains(lane.channel()), this::decode, MAX_ROWS);
+        this.index = LaneIndex.searchable(channels);
         this.config = config;
+        this.channels = channels;
         this.secrets = config.redact().secrets();
     }
 
@@ -53,62 +61,51 @@ final class EventLanes {
         return StoredRowPrefix.changelog(config.namespace());
     }
 
-    /** A copy of one lane, with its rows in order. */
-    record Queue(LaneKey lane, WaitingKey summary, List<Head> rows) {}
-
-    /** Returns the lanes of all keys and destinations, or only those of one key. */
-    synchronized List<Queue> queues(Optional<String> key, List<String> gaps) {
-        catchUp(gaps);
-        List<Queue> queues = new ArrayList<>();
-        view.lanes().forEach((lane, rows) -> {
-            WaitingKey summary = summarize(lane, rows);
-            if (lane.type() != LaneKey.LaneType.ROW
-                    && (key.isEmpty() || summary.key().equals(key))) {
-                queues.add(new Queue(lane, summary, List.copyOf(rows.values())));
-            }
-        });
-        return queues;
-    }
-
-    /** An event, and the queue in which it waits. */
-    record Waiting(Head row, WaitingKey queue) {}
-
-    /** Returns a copy of all waiting events. */
-    synchronized List<Waiting> rows(List<String> gaps) {
-        catchUp(gaps);
-        List<Waiting> rows = new ArrayList<>();
-        view.lanes().forEach((key, lane) -> {
-            WaitingKey queue = summarize(key, lane);
-            lane.values().forEach(row -> rows.add(new Waiting(row, queue)));
-        });
-        return rows;
-    }
-
-    private WaitingKey summarize(LaneKey key, NavigableMap<Location, Head> lane) {
-        Optional<String> name = key.type() == LaneKey.LaneType.KEYED ? Optional.of(key.key()) : Optional.empty();
-        Head head = lane.firstEntry().getValue();
-        return new WaitingKey(key.channel(), key.source(), name, head, lane.size() - 1, partialUntil != null);
-    }
-
-    private void catchUp(List<String> gaps) {
+    /** Reads the changelog's new records. Throws if Kafka fails. */
+    synchronized WaitingEvents read(List<String> gaps) {
         if (changelog == null || (partialUntil != null && clock.instant().isAfter(partialUntil))) {
             changelog = new TopicFollower(config.kafka(), topic(), clock);
         }
         changelog.catchUp(RowTracer.readTimeout(config), this::clear, this::apply);
-        if (partialUntil != null) {
-            gaps.add("More than %s events waited in the router. Some keys and rows are left out.".formatted(MAX_ROWS));
+        if (!index.isComplete()) {
+            partialUntil = partialUntil == null ? clock.instant().plus(PARTIAL_LIFETIME) : partialUntil;
+            gaps.add("More events waited in the router than fit in memory, so some keys and rows are left out."
+                    + " To see them all, raise -Xmx.");
         }
+        return new WaitingEvents(
+                index.copy(),
+                new HashMap<>(decoded),
+                new WaitingEvents.Changelog(
+                        config.kafka(), topic(), record -> new Event(LaneIndex.laneOf(record), decode(record))),
+                this::lanesOf);
+    }
+
+    private Set<Long> lanesOf(String key) {
+        return config.eachSource().stream()
+                .flatMap(source -> channels.stream().map(channel -> LaneKey.of(channel, source.ceSource(), key, "")))
+                .map(LaneIndex::hash)
+                .collect(Collectors.toSet());
     }
 
     private void clear() {
-        view.clear();
+        index.clear();
+        decoded.clear();
         partialUntil = null;
     }
 
     private void apply(ConsumerRecord<byte[], byte[]> record) {
-        if (!view.apply(record)) {
-            partialUntil = clock.instant().plus(PARTIAL_LIFETIME);
-        }
+        index.apply(record).ifPresent(slot -> {
+            decoded.remove(slot);
+            if (record.value() == null || decoded.size() >= MAX_DECODED_WITH_HEADS) {
+                return;
+            }
+            Slot head = index.head(slot.lane()).orElseThrow().slot();
+            if (decoded.size() < MAX_DECODED || slot.equals(head)) {
+                // The rows of a lane share its key.
+                Event first = decoded.get(head);
+                decoded.put(slot, new Event(first == null ? LaneIndex.laneOf(record) : first.lane(), decode(record)));
+            }
+        });
     }
 
     private Head decode(ConsumerRecord<byte[], byte[]> record) {
@@ -140,6 +137,7 @@ final class EventLanes {
                 name,
                 headers.text(HeaderName.CE_TENANTID),
                 Instant.ofEpochMilli(since),
-                progress);
+                progress,
+                progress.error());
     }
 }

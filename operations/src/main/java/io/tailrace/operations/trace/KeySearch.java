@@ -9,7 +9,7 @@ import io.tailrace.operations.RowState;
 import io.tailrace.operations.deadletter.DeadLetter;
 import io.tailrace.operations.deadletter.DeadLetterFilter;
 import io.tailrace.operations.replay.DeadLetterAdmin;
-import io.tailrace.operations.trace.EventLanes.Queue;
+import io.tailrace.operations.trace.WaitingEvents.Queue;
 import io.tailrace.operations.trace.WaitingKey.Head;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -53,7 +53,7 @@ final class KeySearch {
 
     /** Returns the keys of routed events. Throws if the lanes cannot be read. */
     List<WaitingKey> inRouter(EventLanes lanes) {
-        return withTenantsOfLetters(lanes.queues(key, gaps.texts)).stream()
+        return withTenantsOfLetters(queues(lanes)).stream()
                 .filter(queue -> tenant.isEmpty() || lastOfTenant(queue).isPresent())
                 .map(queue -> queue.summary().withTenant(queue.rows().get(0).tenant()))
                 .sorted(WaitingKey.URGENCY)
@@ -85,10 +85,14 @@ final class KeySearch {
         return queue.rows().stream().filter(row -> row.tenant().equals(tenant)).reduce((earlier, later) -> later);
     }
 
+    private List<Queue> queues(EventLanes lanes) {
+        return lanes.read(gaps.texts).queues(key, tenant, gaps.texts);
+    }
+
     private List<Queue> read(EventLanes lanes, SourceConfig source) {
         List<Queue> queues = new ArrayList<>();
         if (!config.subscriptions().isEmpty()) {
-            gaps.attempt(LANES, () -> queues.addAll(lanes.queues(key, gaps.texts)));
+            gaps.attempt(LANES, () -> queues.addAll(queues(lanes)));
         }
         String ceSource = config.of(source).ceSource();
         queues.removeIf(queue -> !queue.lane().source().equals(ceSource));

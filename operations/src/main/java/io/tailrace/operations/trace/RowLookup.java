@@ -24,6 +24,7 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -48,9 +49,9 @@ public final class RowLookup implements AutoCloseable {
     private final Function<SourceConfig, TableRows> tables;
     private final DeadLetterAdmin letters;
     private final Gaps gaps;
-    private final List<EventLanes.Waiting> waiting = new ArrayList<>();
     private final Map<TopicPartition, Long> routed = new HashMap<>();
     private final Secrets secrets;
+    private @Nullable WaitingEvents waiting;
     private boolean knowsAllWaiting;
     private @Nullable List<DeadLetter> deadLetters;
     private @Nullable Map<String, List<ExpiryRecord.Expiry>> expiries;
@@ -76,7 +77,7 @@ public final class RowLookup implements AutoCloseable {
                         .finishedUpTo());
             }
             int before = gaps.texts.size();
-            gaps.attempt(KeySearch.LANES, () -> waiting.addAll(lanes.rows(gaps.texts)));
+            gaps.attempt(KeySearch.LANES, () -> waiting = lanes.read(gaps.texts));
             knowsAllWaiting = gaps.texts.size() == before;
         });
     }
@@ -96,10 +97,8 @@ public final class RowLookup implements AutoCloseable {
     /** Returns the id of the first waiting row of this key in each channel and source. */
     public List<String> heads(String key) {
         List<WaitingKey> queues = new ArrayList<>();
-        waiting.stream()
-                .map(EventLanes.Waiting::queue)
-                .filter(queue -> queue.key().equals(Optional.of(key)))
-                .forEach(queues::add);
+        readWaiting(events -> events.queues(Optional.of(key), Optional.empty(), gaps.texts)
+                .forEach(queue -> queues.add(queue.summary())));
         forEachSource(source -> queues.addAll(source.keys(Optional.of(key), gaps.texts)));
         return queues.stream().map(queue -> queue.head().id()).distinct().toList();
     }
@@ -184,10 +183,17 @@ public final class RowLookup implements AutoCloseable {
     private void addRows(Map<String, FoundRows> all) {
         int maxBytes = Math.min(RowFacts.MAX_PAYLOAD_BYTES, PAYLOAD_BUDGET_BYTES / Math.max(1, all.size()));
         forEachSource(source -> source.addTo(all, maxBytes, gaps.texts));
-        for (EventLanes.Waiting each : waiting) {
-            Optional.ofNullable(all.get(each.row().id()))
-                    .ifPresent(found -> found.addWaiting(each.row(), each.queue()));
-        }
+        readWaiting(events -> events.find(all.keySet(), gaps.texts)
+                .forEach(
+                        each -> Objects.requireNonNull(all.get(each.row().id())).addWaiting(each.row(), each.queue())));
+    }
+
+    private void readWaiting(Consumer<WaitingEvents> read) {
+        WaitingEvents events = waiting;
+        int before = gaps.texts.size();
+        knowsAllWaiting &= events != null
+                && gaps.attempt(KeySearch.LANES, () -> read.accept(events))
+                && gaps.texts.size() == before;
     }
 
     private void addExpiries(FoundRows found) {

@@ -121,8 +121,8 @@ public final class RowTracer {
     /** Reads no dead letters, so the heads of stopped keys lack their tenant. Throws if Kafka fails. */
     public WaitingKey.Listing eventKeys(Optional<String> key) {
         List<String> gaps = new ArrayList<>();
-        List<WaitingKey> keys = lanes.queues(key, gaps).stream()
-                .map(EventLanes.Queue::summary)
+        List<WaitingKey> keys = lanes.read(gaps).queues(key, Optional.empty(), gaps).stream()
+                .map(WaitingEvents.Queue::summary)
                 .sorted(WaitingKey.URGENCY)
                 .toList();
         return new WaitingKey.Listing(keys, gaps);

@@ -16,6 +16,7 @@ import io.tailrace.operations.OperatorDatabase;
 import io.tailrace.operations.RowState;
 import io.tailrace.operations.StoredSecrets;
 import io.tailrace.operations.WorkTable;
+import io.tailrace.operations.deadletter.RootCause;
 import io.tailrace.operations.progress.KafkaProgress;
 import io.tailrace.operations.work.CancelRequests;
 import io.tailrace.operations.work.LimitView;
@@ -410,7 +411,8 @@ final class TableRows {
                     text(row, "ce_type"),
                     Optional.ofNullable(row.getString("tenant_id")),
                     since,
-                    progress(row, channel, states.limits()).withShortError());
+                    progress(row, channel, states.limits()).withShortError(),
+                    RootCause.parse(text(row, "error")).text());
             long behind = row.getLong("behind");
             Optional<String> found = Optional.of(text(row, "ce_partitionkey"));
             return new WaitingKey(channel, config.ceSource(), found, head, behind, behind == row.getLong("cap"));

@@ -23,11 +23,13 @@ public record WaitingKey(String channel, String source, Optional<String> key, He
     /**
      * @param tenant empty if the row has none, or if it was not looked up (see {@link RowTracer})
      * @param since the row's first failure, or else when it became due
+     * @param cause the root cause of the last error, on one line; empty if there is none
      */
-    public record Head(String id, String name, Optional<String> tenant, Instant since, RowProgress progress) {
+    public record Head(
+            String id, String name, Optional<String> tenant, Instant since, RowProgress progress, String cause) {
 
         Head with(Optional<String> otherTenant) {
-            return new Head(id, name, otherTenant, since, progress);
+            return new Head(id, name, otherTenant, since, progress, cause);
         }
     }
 

@@ -21,7 +21,7 @@ class LaneViewTest {
 
     @Test
     void keepsTheSelectedRowsInOrderUntilTheyLeave() {
-        LaneView<Boolean> view = LaneView.ofKeys(Topics.EVENTS);
+        LaneView<Boolean> view = LaneView.of((lane, _) -> lane.equals(ORDER));
         view.apply(record(ORDER, at(9, 0), RowState.WAITING));
         view.apply(record(ORDER, at(3, 0), RowState.WAITING));
         view.apply(record(ORDER, at(3, 0), RowState.STOPPED));

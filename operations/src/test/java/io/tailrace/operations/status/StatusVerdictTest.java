@@ -554,7 +554,7 @@ class StatusVerdictTest {
                 Topics.EVENTS,
                 "shop",
                 Optional.of(key),
-                new WaitingKey.Head("id", "sales.placed", Optional.empty(), Instant.EPOCH, progress),
+                new WaitingKey.Head("id", "sales.placed", Optional.empty(), Instant.EPOCH, progress, ""),
                 2,
                 false);
     }

@@ -125,6 +125,37 @@ class RowTracerTest {
     }
 
     @Test
+    void longLaneIsCountedWholeAndHidesNoKey() {
+        DeadLetterFixture kafka = new DeadLetterFixture(config);
+        stack.createTopic("router-parked-changelog", 1);
+        int rows = 101_000;
+        RowStatus stopped = new RowStatus(io.tailrace.kafka.store.RowState.STOPPED, 1, 0, 1, 0, null);
+        kafka.write(IntStream.rangeClosed(1, rows)
+                .mapToObj(n -> waiting(n, "k", n == rows ? "south" : "north", n == 1 ? stopped : RowStatus.FRESH))
+                .toList());
+        kafka.write(List.of(waiting(rows + 1, "later", "north", stopped)));
+        RowTracer tracer = tracer(config);
+
+        WaitingKey.Listing keys = tracer.eventKeys(Optional.empty());
+        assertThat(lines(keys)).containsExactlyInAnyOrder("events k STOPPED 100999", "events later STOPPED 0");
+        assertThat(keys.gaps()).isEmpty();
+        assertThat(delivery(tracer, rows).progress().state()).isEqualTo(RowState.BLOCKED);
+        assertThat(lines(tracer.eventKeys(Optional.empty(), Optional.of("south"))))
+                .containsExactly("events k STOPPED 100999");
+
+        kafka.write(IntStream.range(1, rows - 1).mapToObj(this::tombstone).toList());
+        assertThat(tracer.eventKeys(Optional.of("k")).keys())
+                .as("while the lane drains")
+                .map(key -> key.head().id() + " " + key.behind())
+                .containsExactly(id(rows - 1) + " 1");
+
+        kafka.write(List.of(tombstone(rows - 1), tombstone(rows)));
+        WaitingKey.Listing drained = tracer(config).eventKeys(Optional.empty());
+        assertThat(lines(drained)).containsExactly("events later STOPPED 0");
+        assertThat(drained.gaps()).isEmpty();
+    }
+
+    @Test
     void hidesTheContentOfAnErasedEventUntilItsIdIsUsedAgain() throws Exception {
         DeadLetterFixture kafka = new DeadLetterFixture(config);
         stack.createTopic("router-parked-changelog", 1);
@@ -360,12 +391,27 @@ class RowTracerTest {
     }
 
     private ProducerRecord<byte[], byte[]> waiting(int n, RowStatus status) {
+        return waiting(n, "k", headers(n, "sales.paid", "k").with(HeaderName.ERROR_MESSAGE, "bad s3cret"), status);
+    }
+
+    private ProducerRecord<byte[], byte[]> waiting(int n, String key, String tenant, RowStatus status) {
+        return waiting(n, key, headers(n, "sales.paid", key).with(HeaderName.CE_TENANTID, tenant), status);
+    }
+
+    private ProducerRecord<byte[], byte[]> tombstone(int n) {
+        LaneKey lane = LaneKey.of(Topics.EVENTS, config.ceSource(), "k", "");
+        return new ProducerRecord<>(
+                StoredRowPrefix.changelog(config.namespace()),
+                lane.rowKey(new Place(1, n)).array(),
+                null);
+    }
+
+    private ProducerRecord<byte[], byte[]> waiting(int n, String key, Headers headers, RowStatus status) {
         Place place = new Place(1, n);
-        Headers headers = headers(n, "sales.paid", "k").with(HeaderName.ERROR_MESSAGE, "bad s3cret");
         LaneRow row = new LaneRow(place, status, new RawRecord("raw", 0, n, null, Bytes.utf8(PAYLOAD), headers));
         return new ProducerRecord<>(
                 StoredRowPrefix.changelog(config.namespace()),
-                LaneKey.of(Topics.EVENTS, config.ceSource(), "k", "")
+                LaneKey.of(Topics.EVENTS, config.ceSource(), key, "")
                         .rowKey(place)
                         .array(),
                 LaneCodec.row(row).array());

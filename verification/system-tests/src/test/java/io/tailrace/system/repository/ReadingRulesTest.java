@@ -85,6 +85,7 @@ class ReadingRulesTest {
     void onlyLaneViewReadsWaitingRowsFromTheChangelog() {
         noClassesBut(
                         "operations.lanes.LaneView",
+                        "operations.lanes.LaneIndex",
                         "operations.verify.TopicEvidence",
                         // For executors, which do not know the operations. It needs only the rows' places.
                         "kafka.subscription.WithheldEvents")
@@ -95,7 +96,7 @@ class ReadingRulesTest {
                         "the target decodes the key of a waiting row",
                         access -> isMember(access, "kafka.store.LaneKey", "read")
                                 || isMember(access, "kafka.store.LaneKey", "placeOf")))
-                .because("LaneView keeps the waiting rows that its filter selects")
+                .because("LaneView and LaneIndex keep the waiting rows that their filters select")
                 .check(ProductClasses.ALL);
     }
 
