@@ -38,19 +38,6 @@ public enum RowState {
     public static final String SCHEMA_REMEDY = "The schema is not registered, or the router cannot reach the registry."
             + " Publish the contracts, or restore the registry. The events follow at their next retry.";
 
-    /** What to do about the dead letter of a received record that gave no event. */
-    public static final String UNREADABLE_REMEDY = "An unreadable record cannot be replayed."
-            + " If the inbound's event-name is wrong, correct it and go back with tailrace subscriptions seek."
-            + " In any case, discard the dead letter.";
-
-    /** What to do about the dead letter of any other row that a replay cannot help. */
-    public static final String INVALID_REMEDY =
-            "The row is invalid, so a replay cannot fix it. Insert a corrected row, then discard the dead letter.";
-
-    /** The same if the dead letter stops its key. */
-    public static final String INVALID_STOP_REMEDY = "Later rows wait behind an invalid row, which a replay cannot fix."
-            + " Discard its dead letter with tailrace dlq discard, and the later rows follow in order.";
-
     private final String description;
 
     RowState(String description) {

@@ -255,7 +255,7 @@ class SeveralSourcesTest {
                 .containsPattern(one + " slot +\\S+, active")
                 .containsPattern(other + " slot +\\S+, active")
                 .contains("Executor of " + one, "Executor of " + other)
-                .containsPattern(other + " commands +0 pending, 4 completed, 0 dead, 1 stopped");
+                .containsPattern(other + " commands +0 pending, 4 completed, 1 dead \\(1 stopped\\)");
     }
 
     private static void assertOtherSourceIsIgnored(Path file, String letter, String source) {

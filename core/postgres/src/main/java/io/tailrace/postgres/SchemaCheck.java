@@ -20,6 +20,9 @@ public final class SchemaCheck {
 
     private static final String NOT_IN_PREREQUISITE_STATE = "55000";
 
+    private static final String NOT_MIGRATED =
+            " are missing, incomplete or older than this release: " + StartRefused.MIGRATION_ADVICE;
+
     private static final String IS_MIGRATED = """
             SELECT EXISTS (SELECT FROM pg_catalog.pg_proc f JOIN pg_catalog.pg_namespace n ON n.oid = f.pronamespace
                            WHERE n.nspname = ? AND f.proname ~ '^schema_'
@@ -31,8 +34,12 @@ public final class SchemaCheck {
     public static Optional<String> problem(Connection connection, TableNames tables) throws SQLException {
         return Sql.isTrue(connection, IS_MIGRATED, tables.schema(), VERSION)
                 ? Optional.empty()
-                : Optional.of("Tailrace's tables in schema %s are missing, incomplete or older than this release: %s"
-                        .formatted(TableNames.quoted(tables.schema()), StartRefused.MIGRATION_ADVICE));
+                : Optional.of("Tailrace's tables in schema " + TableNames.quoted(tables.schema()) + NOT_MIGRATED);
+    }
+
+    /** Whether the text of an error includes the {@link #problem}, for callers that keep errors only as text. */
+    public static boolean isProblem(String error) {
+        return error.contains(NOT_MIGRATED);
     }
 
     /** @throws SQLException with the {@link #problem} as its message, if there is one */

@@ -1,12 +1,12 @@
 package io.tailrace.operations.search;
 
 import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.contract.header.Received;
 import io.tailrace.contract.name.Topics;
-import io.tailrace.contract.record.Reason;
 import io.tailrace.contract.record.SchemaWait;
 import io.tailrace.operations.RowState;
+import io.tailrace.operations.deadletter.Remedy;
 import io.tailrace.operations.trace.RowProgress;
+import io.tailrace.operations.trace.RowTrace;
 import io.tailrace.operations.trace.WaitingKey;
 import java.time.Duration;
 import java.time.Instant;
@@ -15,6 +15,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -108,7 +109,6 @@ public record StuckRow(Story.Line line, String remedy, List<String> command) {
         // Only the commands of one source have unique row ids.
         boolean isUnique = channel.equals(Topics.COMMANDS) && config.sources().size() == 1;
         String id = line.delivery().letterId().filter(any -> !isUnique).orElse(line.id());
-        List<String> replay = List.of("dlq", "replay", "--channel=" + channel, id);
         String remedy = line.state().remedy();
         if (line.delivery().progress().awaitsLostAnswer()) {
             return new StuckRow(
@@ -117,11 +117,7 @@ public record StuckRow(Story.Line line, String remedy, List<String> command) {
                     inSource(line, config, "end-lease", "--channel=" + channel, line.id()));
         }
         return switch (line.state()) {
-            case STOPPED ->
-                reason(line).isInvalidRow()
-                        ? ofInvalid(line, RowState.INVALID_STOP_REMEDY)
-                        : new StuckRow(line, remedy, replay);
-            case DEAD -> ofDead(line, replay);
+            case STOPPED, DEAD -> ofDead(line, id);
             case PAUSED ->
                 new StuckRow(
                         line,
@@ -166,55 +162,33 @@ public record StuckRow(Story.Line line, String remedy, List<String> command) {
         return blocked.delivery().queue().orElseThrow().head();
     }
 
-    private static Reason reason(Story.Line dead) {
-        return Reason.of(dead.delivery().progress().detail()).orElse(Reason.REJECTED);
-    }
-
-    private static StuckRow ofInvalid(Story.Line line, String remedy) {
-        return new StuckRow(line, remedy, List.of("trace", "--payload", line.id()));
-    }
-
-    private static StuckRow ofDead(Story.Line line, List<String> replay) {
-        if (line.row().name().equals(Received.UNREADABLE_NAME)) {
-            return new StuckRow(line, RowState.UNREADABLE_REMEDY, List.of("dlq", "show", line.id()));
+    private static StuckRow ofDead(Story.Line line, String letterId) {
+        RowTrace.Delivery own = line.delivery();
+        Remedy remedy =
+                Remedy.of(own.channel(), line.row().name(), own.progress().detail());
+        String text = line.state() == RowState.STOPPED
+                ? remedy.textOfStop()
+                : remedy == Remedy.FIX_CAUSE ? line.state().remedy() : remedy.text();
+        if (remedy.isDiscard()) {
+            return new StuckRow(
+                    line,
+                    text,
+                    remedy == Remedy.READ_AGAIN
+                            ? List.of("dlq", "show", line.id())
+                            : List.of("trace", "--payload", line.id()));
         }
-        if (reason(line).isInvalidRow()) {
-            return ofInvalid(line, RowState.INVALID_REMEDY);
-        }
-        return switch (reason(line)) {
-            case NO_ROUTE ->
-                new StuckRow(
-                        line,
-                        "No route matches the event. Add a rule to router.routes, then replay the event.",
-                        replay);
-            case CONTRACT_VIOLATED ->
-                new StuckRow(
-                        line,
-                        "If the contract is wrong, correct the contract, run tailrace contracts publish"
-                                + " if the topic is encoded, restart the routers, then replay the event. If the"
-                                + " payload is wrong, insert a corrected row, then discard the dead letter.",
-                        replay);
-            case PAYLOAD_UNREADABLE ->
-                new StuckRow(
-                        line,
-                        "The payload does not fit the handler. Fix the handler, then replay the row. If the payload"
-                                + " is wrong, add --payload-file with a corrected one.",
-                        replay);
-            case HANDLER_MISSING ->
-                new StuckRow(
-                        line,
-                        "No executor had a handler for this name. Deploy the handler, then replay the row.",
-                        replay);
-            case TOO_LARGE ->
-                new StuckRow(
-                        line,
-                        line.delivery().channel().equals(Topics.COMMANDS)
-                                ? "Replay the command. The handler then gets the payload from the command table."
-                                : "Raise topics.max-message-bytes and the size limits of the topics, then"
-                                        + " replay the event.",
-                        replay);
-            default -> new StuckRow(line, line.state().remedy(), replay);
-        };
+        // One corrected payload serves all subscriptions that could not read the event.
+        String channels = line.row().deliveries().stream()
+                .filter(each -> each.equals(own)
+                        || (remedy == Remedy.CORRECT_PAYLOAD
+                                && each.progress().state() == line.state()
+                                && each.progress()
+                                        .detail()
+                                        .equals(own.progress().detail())
+                                && each.letterId().equals(own.letterId())))
+                .map(RowTrace.Delivery::channel)
+                .collect(Collectors.joining(","));
+        return new StuckRow(line, text, List.of("dlq", "replay", "--channel=" + channels, letterId));
     }
 
     /** Adds the option that a verb for one database needs if there are several. */

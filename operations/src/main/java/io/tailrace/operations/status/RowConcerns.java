@@ -4,19 +4,13 @@ import io.tailrace.contract.Plural;
 import io.tailrace.contract.SafeText;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.contract.header.Received;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.BreakerScope;
 import io.tailrace.contract.record.PauseKind;
-import io.tailrace.contract.record.Reason;
 import io.tailrace.contract.record.SchemaWait;
 import io.tailrace.kafka.topic.TopicCatalog;
 import io.tailrace.operations.RowState;
 import io.tailrace.operations.ShellText;
-import io.tailrace.operations.deadletter.DeadLetter;
-import io.tailrace.operations.deadletter.DeadLetterCatalog;
-import io.tailrace.operations.deadletter.DeadLetterSummary;
-import io.tailrace.operations.deadletter.RootCause;
 import io.tailrace.operations.status.Concern.Kind;
 import io.tailrace.operations.status.Concern.Line;
 import io.tailrace.operations.status.Concern.Target;
@@ -52,10 +46,8 @@ final class RowConcerns {
                 .collect(
                         Collectors.groupingBy(key -> key.head().progress().detail(), TreeMap::new, Collectors.toList()))
                 .forEach((topic, keys) -> all.add(destination(topic, keys, bound, config)));
-        List<WaitingKey> stopped = inState(listing, RowState.STOPPED).toList();
-        if (!stopped.isEmpty()) {
-            all.add(stopped(stopped, bound));
-        }
+        all.addAll(DeadLetterConcerns.ofStoppedKeys(
+                inState(listing, RowState.STOPPED).toList(), bound));
         List<WaitingKey> retrying = listing.keys().stream()
                 .filter(key -> isRetried(key.head().progress()))
                 .filter(key -> key.head().since().plus(FlowReport.MAX_AGE).isBefore(now))
@@ -64,36 +56,6 @@ final class RowConcerns {
             all.add(keys(Kind.KEYS_RETRYING, retrying, bound, "blocked by retries", retryRemedy(retrying)));
         }
         return all;
-    }
-
-    /** Offers to replay the dead letters whose causes it lists, by id, because a wider filter would select skipped ones too. */
-    private static Concern stopped(List<WaitingKey> keys, String bound) {
-        List<WaitingKey> replayable =
-                keys.stream().filter(key -> !isInvalid(key)).toList();
-        if (replayable.isEmpty()) {
-            return keys(Kind.KEYS_STOPPED, keys, bound, "stopped", RowState.INVALID_STOP_REMEDY);
-        }
-        String channel = replayable.get(0).channel();
-        List<String> ids = replayable.stream()
-                .limit(Concern.MAX_DETAILS)
-                .filter(key -> key.channel().equals(channel))
-                .map(key -> key.head().id())
-                .toList();
-        String remedy = RowState.STOPPED.remedy()
-                + (ids.size() < keys.size() ? " tailrace dlq groups has the causes of all dead letters." : "");
-        List<WaitingKey> listed = Stream.concat(
-                        replayable.stream(), keys.stream().filter(RowConcerns::isInvalid))
-                .toList();
-        return keys(Kind.KEYS_STOPPED, listed, bound, "stopped", remedy)
-                .run(ShellText.commandLine(
-                        Stream.concat(Stream.of("dlq", "replay", "--channel=" + channel), ids.stream())
-                                .toList()));
-    }
-
-    private static boolean isInvalid(WaitingKey stopped) {
-        return Reason.of(stopped.head().progress().detail())
-                .filter(Reason::isInvalidRow)
-                .isPresent();
     }
 
     /** A row that keeps failing counts during its runs too, and one that snoozes does not count. */
@@ -209,13 +171,15 @@ final class RowConcerns {
                                 : "");
     }
 
-    private static Concern keys(Kind kind, List<WaitingKey> keys, String bound, String state, String remedy) {
-        Optional<String> only = keys.get(0).key().filter(any -> keys.size() == 1 && bound.isEmpty());
+    /** @param keys a key that waits in several channels has an entry for each, and counts once */
+    static Concern keys(Kind kind, List<WaitingKey> keys, String bound, String state, String remedy) {
+        int count = StoppedKeyCount.distinct(keys);
+        Optional<String> only = keys.getFirst().key().filter(_ -> count == 1 && bound.isEmpty());
         Line title = only.map(key -> Line.of("Key ", key, " is " + state, new Target.Key(key)))
                 .orElse(Line.of(
                         bound,
-                        Plural.of(keys.size(), "key"),
-                        (keys.size() == 1 ? " is " : " are ") + state,
+                        Plural.of(count, "key"),
+                        (count == 1 ? " is " : " are ") + state,
                         new Target.WaitingKeys()));
         return Concern.of(kind, title, remedy)
                 .affecting(rowsOf(keys))
@@ -232,62 +196,14 @@ final class RowConcerns {
     }
 
     private static String head(WaitingKey key) {
-        String error = key.head().progress().error();
+        String error = key.head().cause();
         String behind = " (" + (key.hasMore() ? "at least " : "") + Plural.of(key.behind(), "row") + " behind it)";
         Runs runs = key.head().progress().runs();
         return SafeText.of(key.head().name())
+                + (Topics.isSubscriptionName(key.channel()) ? " in " + key.channel() : "")
                 + (runs.count() < 2 ? "" : " after " + runs.summary())
                 + (key.behind() == 0 ? "" : behind)
-                + (error.isEmpty() ? "" : ": " + SafeText.of(error));
-    }
-
-    /** Only recent dead letters rank a channel. They never expire, so the old ones would outrank all that fails now. */
-    static List<Concern> ofDeadLetters(Map<String, DeadLetterSummary> byChannel) {
-        return byChannel.entrySet().stream()
-                .filter(channel -> !channel.getValue().groups().isEmpty())
-                .sorted(Comparator.comparingLong(channel -> -channel.getValue().count()))
-                .map(channel -> deadLetters(channel.getKey(), channel.getValue()))
-                .toList();
-    }
-
-    private static Concern deadLetters(String channel, DeadLetterSummary letters) {
-        List<DeadLetterCatalog.Group> groups = letters.groups();
-        String bound = letters.isComplete() ? "" : "At least ";
-        Line title = Line.of(
-                bound,
-                Plural.of(letters.count(), "dead letter") + " in " + channel,
-                "",
-                new Target.DeadLetters(channel));
-        String remedy = groups.stream()
-                .map(group -> isUnreadable(group.latest())
-                        ? RowState.UNREADABLE_REMEDY
-                        : group.latest().isInvalidRow()
-                                ? RowState.INVALID_REMEDY
-                                : "Fix the cause and replay, or discard what is no longer needed.")
-                .distinct()
-                .sorted(Comparator.comparing(RowState.UNREADABLE_REMEDY::equals))
-                .collect(Collectors.joining(" "));
-        return Concern.of(Kind.DEAD_LETTERS, title, remedy)
-                .affecting(letters.recent())
-                .listing(groups, group -> cause(group, bound))
-                .run("tailrace dlq groups --channel " + channel);
-    }
-
-    private static boolean isUnreadable(DeadLetter letter) {
-        return letter.name().equals(Received.UNREADABLE_NAME);
-    }
-
-    private static Line cause(DeadLetterCatalog.Group group, String bound) {
-        DeadLetter letter = group.latest();
-        RootCause root = letter.rootCause();
-        String error = Stream.of(root.message(), root.errorClass())
-                .filter(text -> !text.isEmpty())
-                .findFirst()
-                .orElse(letter.reason());
-        // The error of an unreadable record is bounded, and ends with the cause.
-        String shown = isUnreadable(letter) ? SafeText.singleLine(letter.errorMessage()) : SafeText.of(error);
-        return Line.of(
-                bound + Amounts.number(group.count()) + " × ", letter.name(), ": " + shown, new Target.Cause(group));
+                + (error.isEmpty() ? "" : ": " + SafeText.singleLine(error));
     }
 
     /** @param suffix names the source, if there are several */

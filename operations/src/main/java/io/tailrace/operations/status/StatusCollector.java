@@ -44,6 +44,7 @@ import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.AuthorizationException;
 import org.apache.kafka.common.errors.TimeoutException;
+import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 
 /**
  * Collects the data for {@code tailrace status}: replication slots, engine positions, consumer lag, and command and
@@ -57,6 +58,8 @@ public final class StatusCollector {
     private static final Duration READ_TIMEOUT = Duration.ofSeconds(15);
 
     private static final Duration SCAN_LIMIT = Duration.ofSeconds(5);
+
+    private static final String ROUTER = "router";
 
     private static final String SLOT_STATE = """
             SELECT slot_name, active, wal_status, confirmed_flush_lsn::text,
@@ -95,7 +98,7 @@ public final class StatusCollector {
         public List<String> problems() {
             List<Reading<?>> all = new ArrayList<>();
             sources.forEach(each -> all.addAll(List.of(each.slot(), each.commands(), each.pauses(), each.position())));
-            all.add(lags);
+            all.addAll(List.of(lags, eventKeys));
             all.addAll(deadLetters.values());
             return all.stream()
                     .flatMap(each -> each.error().stream())
@@ -196,14 +199,25 @@ public final class StatusCollector {
             started.add(source(one, sourceProblem.apply(one), kafkaProblem));
         }
         Reading<List<Lag>> lags = Reading.attempt(kafkaProblem, this::lags);
-        Reading<WaitingKey.Listing> eventKeys = Reading.attempt(
-                lags.error(), () -> new RowTracer(config, new DeadLetterAdmin(config)).eventKeys(Optional.empty()));
+        Reading<WaitingKey.Listing> eventKeys = lags.attempt(this::eventKeys);
         Reading<DeadLetterSurvey> survey = startedSurvey.get();
         Map<String, Reading<DeadLetterSummary>> deadLetters = new TreeMap<>();
         config.channels().forEach(channel -> deadLetters.put(channel, survey.attempt(all -> all.of(channel))));
         List<SourceStatus> sources = started.stream().map(Supplier::get).toList();
         return new StatusReport(
                 sources, lags, deadLetters, eventKeys, StoppedKeyCount.read(config, sources, deadLetters, eventKeys));
+    }
+
+    /** The first router creates the changelog, so it may be missing until a router has committed an offset. */
+    private WaitingKey.Listing eventKeys(List<Lag> lags) {
+        try {
+            return new RowTracer(config, new DeadLetterAdmin(config)).eventKeys(Optional.empty());
+        } catch (UnknownTopicOrPartitionException e) {
+            if (lags.stream().anyMatch(lag -> lag.reader().equals(ROUTER))) {
+                throw e;
+            }
+            return new WaitingKey.Listing(List.of(), List.of());
+        }
     }
 
     /** Scans the command table on another thread, because that takes seconds in which Kafka can be read. */
@@ -268,7 +282,7 @@ public final class StatusCollector {
                                             limit));
                 }
             }
-            lags.addAll(lagsOf("router", config.namespace().routerApplicationId(), admin, scanner, limit));
+            lags.addAll(lagsOf(ROUTER, config.namespace().routerApplicationId(), admin, scanner, limit));
         }
         return lags;
     }

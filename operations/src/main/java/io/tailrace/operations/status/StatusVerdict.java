@@ -18,6 +18,7 @@ import io.tailrace.operations.status.StallRule.PartWait;
 import io.tailrace.operations.status.StatusCollector.SlotState;
 import io.tailrace.operations.trace.WaitingKey;
 import io.tailrace.operations.verify.VerifyRecords;
+import io.tailrace.postgres.SchemaCheck;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -240,7 +241,7 @@ public record StatusVerdict(Concern headline, List<Concern> others, FlowReport f
                 take(KAFKA, "The dead letters of " + channel, all.deadLetters(channel))
                         .ifPresent(letters -> byChannel.put(channel, letters));
             }
-            concerns.addAll(RowConcerns.ofDeadLetters(byChannel));
+            concerns.addAll(DeadLetterConcerns.ofChannels(byChannel));
             byChannel.forEach((channel, letters) -> {
                 if (!letters.isComplete() && letters.groups().isEmpty()) {
                     leftOut.add(
@@ -392,7 +393,11 @@ public record StatusVerdict(Concern headline, List<Concern> others, FlowReport f
         private <T> Optional<T> takeFirst(String server, Reading<T> reading) {
             reading.error().ifPresent(error -> {
                 unreadableServers.add(server);
-                concerns.add(Concern.of(Kind.SERVER_UNREADABLE, server + " could not be read", error));
+                concerns.add(
+                        SchemaCheck.isProblem(error)
+                                ? Concern.of(Kind.SERVER_UNREADABLE, server + " needs Tailrace's migration", error)
+                                        .run("tailrace db migrate")
+                                : Concern.of(Kind.SERVER_UNREADABLE, server + " could not be read", error));
             });
             return take(server, server, reading);
         }

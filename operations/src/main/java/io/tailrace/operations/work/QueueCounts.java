@@ -56,9 +56,4 @@ public record QueueCounts(Map<String, Counts> byChannel, boolean isComplete) {
                 .sum();
         return new QueueCounts(counts, rows < MAX_ROWS);
     }
-
-    /** Returns the dead rows that stop their key. */
-    public long stopping() {
-        return byChannel.values().stream().mapToLong(Counts::dead).sum();
-    }
 }

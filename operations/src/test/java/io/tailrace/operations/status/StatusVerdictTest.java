@@ -117,14 +117,33 @@ class StatusVerdictTest {
     }
 
     @Test
-    void advisesADiscardOnlyIfNoStoppedKeyCanBeReplayed() {
-        shop.keys = List.of(key("a", RowState.STOPPED, "name-invalid"));
-        assertThat(verdict().headline().remedy()).contains("dlq discard");
-        assertThat(verdict().headline().command()).isEqualTo("tailrace trace a");
+    void eachRemedyNamesOnlyTheLettersThatItFits() {
+        shop.keys = List.of(
+                stopped("billing", "a", "shared", "name-invalid"),
+                stopped("billing", "b", "other", "version-mismatch"),
+                stopped("billing", "c", "shared", "rejected"),
+                stopped("archive", "c", "shared", "rejected"),
+                stopped("archive", "d", "alone", "rejected"),
+                stopped("events", "wide", "first", "lane-overflow"));
 
-        shop.keys = List.of(key("a", RowState.STOPPED, "name-invalid"), key("b", RowState.STOPPED, "rejected"));
-        assertThat(verdict().headline().remedy()).doesNotContain("discard");
-        assertThat(verdict().headline().command()).isEqualTo("tailrace dlq replay --channel=events id");
+        assertThat(verdict().concerns().map(each -> each.title().text() + ": " + each.command()))
+                .containsExactlyInAnyOrder(
+                        "2 keys are stopped: tailrace dlq discard --channel=billing --reason=name-invalid shared",
+                        "2 keys are stopped: tailrace dlq replay --channel=archive,billing shared",
+                        "Key wide is stopped: tailrace dlq replay --channel=events --reason=lane-overflow --key=wide");
+    }
+
+    @Test
+    void idOfAnInvalidRowCannotWidenItsDiscard() {
+        shop.keys = List.of(stopped("events", "a", "--since=1d", "malformed"));
+
+        assertThat(verdict().headline().command()).endsWith(" -- --since=1d");
+    }
+
+    private static WaitingKey stopped(String channel, String key, String id, String reason) {
+        var progress = new RowProgress(RowState.STOPPED, reason, Optional.empty(), 1, "");
+        var head = new WaitingKey.Head(id, "sales.placed", Optional.empty(), Instant.EPOCH, progress, "");
+        return new WaitingKey(channel, "shop", Optional.of(key), head, 2, false);
     }
 
     @Test

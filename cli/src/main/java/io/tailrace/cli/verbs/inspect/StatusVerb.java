@@ -31,6 +31,7 @@ import io.tailrace.operations.work.CommandCounts;
 import io.tailrace.operations.work.CommandInfo.Status;
 import io.tailrace.operations.work.PendingCommands;
 import io.tailrace.postgres.DataOrigin;
+import io.tailrace.postgres.SchemaCheck;
 import java.sql.SQLException;
 import java.time.Clock;
 import java.time.Duration;
@@ -126,7 +127,8 @@ public final class StatusVerb extends Verb.WithOutput {
 
     private Optional<String> probe(ServerProbe probe, TailraceConfig loaded, String server) {
         Optional<String> error = config.probe(probe, loaded);
-        error.ifPresent(text -> shortErrors.put(text, server + " cannot be used"));
+        error.ifPresent(text ->
+                shortErrors.put(text, SchemaCheck.isProblem(text) ? "not migrated" : server + " cannot be used"));
         return error;
     }
 
@@ -151,7 +153,7 @@ public final class StatusVerb extends Verb.WithOutput {
                     name,
                     isReadable
                             ? checkEngine(perSource)
-                            : new EngineCheckResult(List.of(), "slot or position could not be read"));
+                            : new EngineCheckResult(List.of(), "the slot or the position is unknown"));
         }
         return engines;
     }
@@ -253,7 +255,7 @@ public final class StatusVerb extends Verb.WithOutput {
 
     private Optional<String> whyStoppedKeysUnknown(StatusCollector.StatusReport report) {
         if (whyLettersUnknown(report).isPresent()) {
-            return Optional.of("the dead letters could not be read");
+            return Optional.of("the dead letters are unknown");
         }
         return Optional.of(report.stoppedKeys())
                 .filter(keys -> !keys.isComplete())
@@ -319,7 +321,7 @@ public final class StatusVerb extends Verb.WithOutput {
                                 .collect(Collectors.joining(", "))));
     }
 
-    /** Returns a text such as "5 pending (3 due, 2 retrying), 150 completed, 0 dead, 0 cancelled". */
+    /** Returns a text such as "5 pending (3 due, 2 retrying), 150 completed, 2 dead (1 stopped), 0 cancelled". */
     private static String formatCounts(PendingCommands.Survey survey) {
         CommandCounts counts = survey.counts();
         Function<RowState, String> format = state -> {
@@ -335,16 +337,17 @@ public final class StatusVerb extends Verb.WithOutput {
                 .filter(state -> counts.count(state) > 0)
                 .map(format)
                 .collect(Collectors.joining(", "));
-        String finished = RowState.FINISHED.stream()
-                .filter(state -> state != RowState.STOPPED || counts.count(state) > 0)
-                .map(format)
-                .collect(Collectors.joining(", "));
-        return "%s pending%s, %s"
+        long stopped = counts.count(RowState.STOPPED);
+        return "%s pending%s, %s, %s dead%s, %s"
                 .formatted(
                         Amounts.number(
                                 counts.count(Status.PENDING), survey.estimated().contains(Status.PENDING)),
                         pending.isEmpty() ? "" : " (" + pending + ")",
-                        finished);
+                        format.apply(RowState.COMPLETED),
+                        Amounts.number(
+                                counts.count(Status.DEAD), survey.estimated().contains(Status.DEAD)),
+                        stopped == 0 ? "" : " (" + format.apply(RowState.STOPPED) + ")",
+                        format.apply(RowState.CANCELLED));
     }
 
     private String formatAbsent(Reading<?> reading) {

@@ -87,7 +87,7 @@ class RowStatesTest {
                             .isOne());
             assertThat(run("status"))
                     .contains("7 pending (1 due, 1 running, 1 scheduled, 1 retrying, 1 blocked, 1 limited, 1 paused),"
-                            + " 1 completed, 1 dead, 1 stopped, 1 cancelled");
+                            + " 1 completed, 2 dead (1 stopped), 1 cancelled");
             assertThat(json("commands count").toString())
                     .as("the released sums")
                     .startsWith("{'pending':7,'due':3,'scheduled':2,'blocked':2,'completed':1,'dead':2,"

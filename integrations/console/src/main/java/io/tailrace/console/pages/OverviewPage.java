@@ -89,10 +89,14 @@ public final class OverviewPage {
                 .withClasses("notice", tone(concern).cssClass());
     }
 
-    /** A concern stays the same when its count changes, but a digit of a name tells two concerns apart. */
+    /**
+     * A concern stays the same when its count changes, but a digit of a name tells two concerns apart. Stopped
+     * keys have a concern for each remedy.
+     */
     private DomContent other(Concern concern) {
         String subject = concern.title().subject().replaceAll("(?<![\\w.-])[\\d,]+", "");
-        return Ui.item(List.of(concern.kind(), subject), details())
+        String remedy = concern.kind() == Concern.Kind.KEYS_STOPPED ? concern.remedy() : "";
+        return Ui.item(List.of(concern.kind(), subject, remedy), details())
                 .with(summary(h3(line(concern.title()))), explanation(concern), nextStep(concern, "button"))
                 .withClasses("concern", tone(concern).cssClass());
     }

@@ -49,14 +49,17 @@ final class StateCounts {
                         section(
                                 h2("Events and commands"),
                                 div(
-                                        tile("stopped keys", Total.of(keys, StateCounts::stopped), Tone.BAD, "./keys"),
+                                        tile("stopped keys", stopped(keys), Tone.BAD, "./keys"),
                                         tile("dead letters", dead, Tone.BAD, "./dead-letters"))))
                 .withClass("states");
     }
 
-    private static Total stopped(WaitingKey.Listing listing) {
-        StoppedKeyCount keys = StoppedKeyCount.of(listing);
-        return new Total(keys.count(), keys.isComplete());
+    /** The listings are merged first, because a key can be stopped in several. */
+    private static Total stopped(List<Reading<WaitingKey.Listing>> readings) {
+        List<WaitingKey.Listing> known =
+                readings.stream().flatMap(each -> each.value().stream()).toList();
+        StoppedKeyCount keys = StoppedKeyCount.of(WaitingKey.Listing.merge(known));
+        return new Total(keys.count(), keys.isComplete() && known.size() == readings.size());
     }
 
     private static DomContent tile(String state, Total total, Tone tone, String address) {

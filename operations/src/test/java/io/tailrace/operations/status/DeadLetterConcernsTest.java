@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-class RowConcernsTest {
+class DeadLetterConcernsTest {
 
     private static final String ERROR = "inbound warehouse cannot read the record in outbox.event.stock-movements,"
             + " partition 3, offset 1700: it has no header ce_type";
@@ -31,18 +31,19 @@ class RowConcernsTest {
     void otherDeadLettersKeepTheirAdvice() {
         assertThat(concern(group("sales.paid")).remedy()).doesNotContain("unreadable");
         assertThat(concern(group(Received.UNREADABLE_NAME), group("sales.paid")).remedy())
-                .startsWith("Fix the cause and replay")
-                .contains("An unreadable record cannot be replayed");
+                .startsWith("For rejected: Fix the cause and replay")
+                .contains("For tailrace.unreadable: An unreadable record cannot be replayed");
     }
 
     private static Concern concern(Group... groups) {
-        return RowConcerns.ofDeadLetters(Map.of("events", new DeadLetterSummary(List.of(groups), 0, true)))
+        return DeadLetterConcerns.ofChannels(Map.of("events", new DeadLetterSummary(List.of(groups), 0, true)))
                 .get(0);
     }
 
     private static Group group(String name) {
         Headers headers = Headers.builder()
                 .put(HeaderName.CE_TYPE, name)
+                .put(HeaderName.REASON, name.equals(Received.UNREADABLE_NAME) ? "name-invalid" : "rejected")
                 .put(HeaderName.ERROR_MESSAGE, ERROR)
                 .build();
         DeadLetter letter = new DeadLetter("events", "row", headers, Bytes.utf8(""), 0, 0, 0, "row", 0);
