@@ -90,7 +90,7 @@ final class BacklogSample {
         double factor = (double) offsetsAfterListed(readUpTo)
                 / Math.max(1, offsetsAfterListed(Math.min(sampledUpTo, readUpTo)));
         double estimate = listed + rowsBehindListed * factor + (backlog.records() - listed) * rowsPerOffset();
-        return Math.min(estimate, Math.max(listed, backlog.end() - backlog.firstOffset()));
+        return Math.min(estimate, (double) Math.max(listed, backlog.end() - backlog.firstOffset()));
     }
 
     private long offsetsAfterListed(long end) {

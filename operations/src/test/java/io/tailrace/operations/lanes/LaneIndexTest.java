@@ -35,7 +35,11 @@ class LaneIndexTest {
                     offset,
                     isAdded ? RowState.WAITING : null);
             Slot slot = index.apply(record).orElseThrow();
-            expected.compute(slot, (_, _) -> isAdded ? record.offset() : null);
+            if (isAdded) {
+                expected.put(slot, record.offset());
+            } else {
+                expected.remove(slot);
+            }
             if (offset % 1_000 == 999) {
                 assertThat(rows(index).stream()
                                 .map(row -> Map.entry(row.slot(), row.offset()))
