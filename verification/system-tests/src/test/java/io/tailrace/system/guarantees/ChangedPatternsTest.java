@@ -17,6 +17,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.ConsumerGroupDescription;
 import org.apache.kafka.clients.admin.MemberDescription;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -81,9 +82,9 @@ class ChangedPatternsTest {
                         .untilAsserted(() -> assertThat(admin.describeConsumerGroups(List.of(group))
                                         .all()
                                         .get()
-                                        .get(group)
-                                        .members())
+                                        .values())
                                 .as(group)
+                                .flatExtracting(ConsumerGroupDescription::members)
                                 .extracting(MemberDescription::groupInstanceId)
                                 .containsExactly(Optional.empty()));
             }
