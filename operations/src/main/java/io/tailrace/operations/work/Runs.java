@@ -1,11 +1,14 @@
 package io.tailrace.operations.work;
 
 import io.tailrace.contract.Plural;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -21,11 +24,27 @@ public record Runs(long failed, long unavailable, long snoozed, List<Run> latest
 
     public static final Runs NONE = new Runs(0, 0, 0, List.of());
 
-    /** Selects the text for {@link #parse} from the entry {@code l} of the table {@code run_log}. */
+    /**
+     * Selects the text for {@link #parse} from the row {@code c} and its entry {@code l} of the table {@code run_log}:
+     * the counts and the runs, and then the row's first and last failure, if it has failed.
+     */
     static final String TEXT = """
-            concat_ws(' ', l.failed, l.unavailable, l.snoozed, (
-                SELECT string_agg(ending || ' ' || ceil(extract(epoch FROM at) * 1000)::bigint, ' ' ORDER BY n)
-                FROM unnest(l.endings, l.ended_at) WITH ORDINALITY AS run (ending, at, n)))""";
+            concat_ws(';',
+                concat_ws(' ', l.failed, l.unavailable, l.snoozed, (
+                    SELECT string_agg(ending || ' ' || ceil(extract(epoch FROM at) * 1000)::bigint, ' ' ORDER BY n)
+                    FROM unnest(l.endings, l.ended_at) WITH ORDINALITY AS run (ending, at, n))),
+                CASE WHEN isfinite(c.first_failed_at) THEN ceil(extract(epoch FROM c.first_failed_at) * 1000)::bigint END,
+                CASE WHEN isfinite(c.failed_at) THEN ceil(extract(epoch FROM c.failed_at) * 1000)::bigint END)""";
+
+    /** A stamp reads the clock for the log, and again for the row. Times that are this close are of one run. */
+    private static final Duration ONE_STAMP = Duration.ofMillis(100);
+
+    private record End(Instant at, Ending ending) {
+
+        boolean isFailureAt(Instant time) {
+            return ending == Ending.FAILED && Duration.between(at, time).abs().compareTo(ONE_STAMP) <= 0;
+        }
+    }
 
     public enum Ending {
         FAILED("failed"),
@@ -60,24 +79,65 @@ public record Runs(long failed, long unavailable, long snoozed, List<Run> latest
 
     /**
      * @param stored the value of {@link StateSql#runs}
-     * @param attempts the row's own count, which also has crashes and the failures from before the migration
+     * @param attempts the row's own count. It also has the failures that the log lacks: crashes, the run that ends in a
+     *     cancellation, and those from before the migration.
      * @param completedAt empty unless the row has succeeded
      */
     public static Runs parse(@Nullable String stored, int attempts, Optional<Instant> completedAt) {
-        List<String> words = List.of((stored == null ? "0 0 0" : stored).split(" "));
-        long failed = Math.max(attempts, Long.parseLong(words.get(0)));
+        String[] parts = (stored == null ? "0 0 0" : stored).split(";", -1);
+        List<String> words = List.of(parts[0].split(" "));
+        long logged = Long.parseLong(words.get(0));
+        long failed = Math.max(attempts, logged);
         long unavailable = Long.parseLong(words.get(1));
         long snoozed = Long.parseLong(words.get(2));
         long ended = failed + unavailable + snoozed;
-        List<Run> latest = new ArrayList<>();
+        List<End> ends = new ArrayList<>();
         for (int i = 3; i < words.size(); i += 2) {
-            latest.add(new Run(
-                    ended + 1 - (words.size() - i) / 2,
-                    Instant.ofEpochMilli(Long.parseLong(words.get(i + 1))),
-                    Ending.valueOf(words.get(i).toUpperCase(Locale.ROOT))));
+            ends.add(new End(time(words.get(i + 1)), Ending.valueOf(words.get(i).toUpperCase(Locale.ROOT))));
         }
-        completedAt.ifPresent(at -> latest.add(new Run(ended + 1, at, Ending.COMPLETED)));
-        return new Runs(failed, unavailable, snoozed, List.copyOf(latest));
+        List<Run> latest = parts.length == 3 && failed > logged && !ends.isEmpty()
+                ? numberAroundUnlogged(ends, ended, failed - logged, time(parts[1]), time(parts[2]))
+                : number(ends, ended);
+        Stream<Run> success = completedAt.stream().map(at -> new Run(ended + 1, at, Ending.COMPLETED));
+        return new Runs(
+                failed,
+                unavailable,
+                snoozed,
+                Stream.concat(latest.stream(), success).toList());
+    }
+
+    /** Numbers runs that follow each other, and of which the last has the given number. */
+    private static List<Run> number(List<End> ends, long last) {
+        return IntStream.range(0, ends.size())
+                .mapToObj(i -> new Run(last + 1 - ends.size() + i, ends.get(i).at, ends.get(i).ending))
+                .toList();
+    }
+
+    /**
+     * Places the failures that the log lacks by the times of the row's first and last failure. Those that were neither
+     * have no time, and count as having come just before the last.
+     */
+    private static List<Run> numberAroundUnlogged(
+            List<End> logged, long ended, long unlogged, Instant firstFailure, Instant lastFailure) {
+        List<End> ends = new ArrayList<>(logged);
+        long untimed = unlogged;
+        if (lastFailure.isAfter(ends.getFirst().at) && ends.stream().noneMatch(end -> end.isFailureAt(lastFailure))) {
+            ends.add(new End(lastFailure, Ending.FAILED));
+            ends.sort(Comparator.comparing(End::at));
+            untimed--;
+        }
+        int gap = firstFailure.plus(ONE_STAMP).isBefore(ends.getFirst().at)
+                ? 0
+                : Math.max(0, ends.stream().map(End::ending).toList().lastIndexOf(Ending.FAILED));
+        List<End> later = ends.subList(gap, ends.size());
+        return Stream.concat(
+                        number(ends.subList(0, gap), ended - later.size() - untimed).stream(),
+                        number(later, ended).stream())
+                .toList();
+    }
+
+    private static Instant time(String epochMillis) {
+        return Instant.ofEpochMilli(Long.parseLong(epochMillis));
     }
 
     /** All runs that have ended, including the successful one. */

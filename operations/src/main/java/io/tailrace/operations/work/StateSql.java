@@ -102,7 +102,7 @@ public final class StateSql {
                 .fill(STATE);
     }
 
-    /** Returns the text from which {@link Runs#parse} reads the runs of the row {@code c}, which must have a column {@code id}. */
+    /** Returns the text from which {@link Runs#parse} reads the runs of the row {@code c}, which must have the table's columns and {@code id}. */
     public String runs(WorkTable table) {
         return ofRunLog(table, Runs.TEXT) + "::text";
     }

@@ -24,6 +24,8 @@ import java.util.Optional;
 import java.util.UUID;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests what operators see of the executors' stamps and leases, by calling the functions that executors call. */
 @RealParts
@@ -74,6 +76,27 @@ class RunsAndLeasesTest {
         stack.execute("DELETE FROM tailrace.internal_command");
         stack.execute("INSERT INTO tailrace.internal_command (id, command_name) VALUES ('%s', 'mail')".formatted(ROW));
         assertThat(runs()).as("a later command with the id").isEqualTo(Runs.NONE);
+    }
+
+    /** The log has no entry for a run that ends in a cancellation, or whose worker died. */
+    @ParameterizedTest
+    @CsvSource({"'1', '1, 2'", "'2', '2'", "'1, 3', '1, 3'", "'2, 3', '2, 3, 4'"})
+    void givesEachRunItsOwnTime(String logged, String shown) throws SQLException {
+        int attempts = Integer.parseInt(shown.substring(shown.length() - 1));
+        // Run n fails n minutes after the epoch.
+        stack.execute("""
+                INSERT INTO tailrace.run_log
+                SELECT 'commands', id, created_at, count(*), 0, 0, array_agg(to_timestamp(60 * n) ORDER BY n), array_agg('failed'::text)
+                FROM tailrace.internal_command, unnest(ARRAY[%s]) n GROUP BY id, created_at""".formatted(logged));
+        tables.updateCommand(
+                1,
+                "attempts = %1$s, first_failed_at = to_timestamp(60.0001), failed_at = to_timestamp(60 * %1$s + 0.0001)"
+                        .formatted(attempts));
+
+        assertThat(runs().latest())
+                .allSatisfy(run -> assertThat(run.endedAt().getEpochSecond()).isEqualTo(60 * run.number()))
+                .map(run -> String.valueOf(run.number()))
+                .containsExactly(shown.split(", "));
     }
 
     @Test
