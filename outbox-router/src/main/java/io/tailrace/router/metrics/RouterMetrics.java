@@ -61,6 +61,7 @@ public final class RouterMetrics {
     private final MultiGauge topicLost;
     private final MultiGauge subscriptionWaiting;
     private final InstantSource clock;
+    private volatile long lastBehindAt;
     private final Map<String, DeadLetterMetrics> deadLetters = new ConcurrentHashMap<>();
     /** Cached, because a registry lookup is significant next to the microseconds that a row takes. */
     private final Map<String, Counter> counters = new ConcurrentHashMap<>();
@@ -123,11 +124,20 @@ public final class RouterMetrics {
         activity.watchAwaitedSources(this::awaitedSources);
     }
 
-    private List<String> awaitedSources() {
+    /** A command that was captured long ago shows that the router is behind, and not an engine. */
+    public void onCommandFetched(long capturedAt) {
+        long now = clock.millis();
+        if (now - capturedAt > USUAL_WAIT_FOR_ENGINE.toMillis()) {
+            lastBehindAt = now;
+        }
+    }
+
+    /** Returns the sources for whose engines commands have waited for longer than usual. */
+    public List<String> awaitedSources() {
         long longAgo = clock.millis() - USUAL_WAIT_FOR_ENGINE.toMillis();
         return tasks.stream()
                 .flatMap(task -> task.awaitedSources().entrySet().stream())
-                .filter(wait -> wait.getValue() < longAgo)
+                .filter(wait -> Math.max(wait.getValue(), lastBehindAt) < longAgo)
                 .map(Map.Entry::getKey)
                 .distinct()
                 .toList();

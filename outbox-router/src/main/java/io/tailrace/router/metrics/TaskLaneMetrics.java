@@ -36,9 +36,15 @@ public final class TaskLaneMetrics {
         commands.set(count);
     }
 
-    /** @param sources for whose engines overdue commands wait, each with the earliest due time */
-    public void setAwaitedSources(Map<String, Long> sources) {
-        awaitedSources = sources;
+    /**
+     * Counts each wait from the time when this task met it, because a command that the task finds overdue has not waited
+     * for an engine until then.
+     *
+     * @param dueTimes for each source whose engine overdue commands wait for, the earliest due time; is changed and kept
+     */
+    public void setAwaitedSources(Map<String, Long> dueTimes, long now) {
+        dueTimes.replaceAll((source, due) -> Math.max(due, awaitedSources.getOrDefault(source, now)));
+        awaitedSources = dueTimes;
     }
 
     Map<String, Long> awaitedSources() {

@@ -61,10 +61,16 @@ public final class RouterTopology {
 
     /** @param stores returns the supplier for a store name */
     static Topology build(RouterContext dependencies, Function<String, KeyValueBytesStoreSupplier> stores) {
-        // Changelog records inherit this timestamp, and a cluster may reject old timestamps.
-        TimestampExtractor currentTime =
-                (record, partitionTime) -> dependencies.clock().millis();
         Topics topics = dependencies.topics();
+        String rawCommands = topics.rawCommands();
+        // Changelog records inherit this timestamp, and a cluster may reject old timestamps. So only the extractor
+        // sees when the engine captured a record.
+        TimestampExtractor currentTime = (record, _) -> {
+            if (record.topic().equals(rawCommands)) {
+                dependencies.metrics().onCommandFetched(record.timestamp());
+            }
+            return dependencies.clock().millis();
+        };
         return new Topology()
                 .addSource(
                         (AutoOffsetReset) null,

@@ -113,6 +113,37 @@ class MarksTest {
     }
 
     @Test
+    void routerThatReadsItsOwnBacklogDoesNotBlameTheEngine() {
+        mark(SHOP, 0);
+        driver.advance(Duration.ofMinutes(10));
+
+        // The engine has captured each command at once. Each is due after the commit of the next.
+        for (int second = 1; second <= 100; second++) {
+            Headers command = headers(SHOP, "c" + second, "k", second, second + 5);
+            driver.pipe(driver.topics.rawCommands(), command, "k", "{}", START.plusSeconds(second));
+            driver.advance(Duration.ofSeconds(1));
+            assertThat(driver.metrics.awaitedSources()).isEmpty();
+        }
+
+        driver.advance(Duration.ofSeconds(31));
+        assertThat(driver.metrics.awaitedSources()).as("once nothing follows").containsExactly(SHOP);
+    }
+
+    @Test
+    void engineThatLagsIsAwaitedAlthoughItsRecordsArrive() {
+        mark(SHOP, 0);
+        command(SHOP, "timer", "k", 0, 500);
+        driver.advance(Duration.ofSeconds(500));
+
+        for (int second = 1; second <= 40; second++) {
+            command(SHOP, "late" + second, "k", second, second);
+            driver.advance(Duration.ofSeconds(1));
+        }
+
+        assertThat(driver.metrics.awaitedSources()).containsExactly(SHOP);
+    }
+
+    @Test
     void commandWaitsForOneThatWasCommittedInTheMillisecondBeforeItsTime() {
         mark(SHOP, 0);
         command(SHOP, "cancel", "k", 0, 60);

@@ -81,6 +81,7 @@ public final class RouterTestDriver implements AutoCloseable {
     Subscribers.Recorded enrollments = Subscribers.Recorded.NONE;
 
     private final Path stateDirectory = createTempDirectory();
+    final RouterMetrics metrics;
     private final TopologyTestDriver driver;
     private final Map<String, TestOutputTopic<byte[], byte[]>> outputs = new HashMap<>();
 
@@ -175,7 +176,7 @@ public final class RouterTestDriver implements AutoCloseable {
                 this::destination,
                 contracts,
                 new Subscribers(topics.namespace(), List.of(ledger), () -> enrollments));
-        RouterMetrics metrics = new RouterMetrics(registry, clock);
+        metrics = new RouterMetrics(registry, clock);
         boolean scrubs = redact.scrub() == RedactConfig.Scrub.ON_DONE;
         RecordRedactor redaction = new RecordRedactor(redact.secrets(), topics, MAX_BYTES, scrubs);
         RowPolicies rowRules =
