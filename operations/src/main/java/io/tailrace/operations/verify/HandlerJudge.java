@@ -73,7 +73,11 @@ final class HandlerJudge {
                 .or(() -> isInbox && subject.kind() == Kind.UNFINISHED ? unreadByRouter(facts) : Optional.empty());
         return switch (row.status()) {
             case "COMPLETED" -> Outcome.of(channel, Verdict.DELIVERED);
-            case "CANCELLED" -> Outcome.cleared(channel, facts, "");
+            // A discard also cancels the row, so only its record tells the two apart.
+            case "CANCELLED" ->
+                Fact.first(own, Kind.CLEARED).isPresent()
+                        ? Outcome.cleared(channel, facts, "")
+                        : Outcome.of(channel, Verdict.CANCELLED);
             case "DEAD" ->
                 row.isAnnounced()
                                 && unread.isEmpty()

@@ -10,7 +10,9 @@ public enum Verdict {
     WAITING,
     /** The row was given up, and has a dead letter. */
     DEAD,
-    /** The row was cancelled or deleted, its dead letter was discarded, or an operator accepted its loss. */
+    /** The row was cancelled before it could complete or become a dead letter. */
+    CANCELLED,
+    /** The row was deleted, its dead letter was discarded, or an operator accepted its loss. */
     DISCARDED,
     /** Nobody replayed or discarded the row's dead letter within {@code retention.dead}. */
     EXPIRED,

@@ -17,6 +17,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -30,6 +31,9 @@ import java.util.stream.Stream;
 record VerifyPrinter(ResultPrinter output, boolean namesSource, String window) {
 
     private static final int MAX_FINDINGS_ON_TERMINAL = 20;
+
+    /** Many installations never have such rows. */
+    private static final Set<Verdict> SHOWN_IF_ANY = Set.of(Verdict.CANCELLED, Verdict.EXPIRED);
 
     /** A command that mends rows, and what to know before running it. */
     private record Remedy(String advice, String command) {}
@@ -85,8 +89,7 @@ record VerifyPrinter(ResultPrinter output, boolean namesSource, String window) {
                 .name("source", row -> namesSource || !output.isFitted() ? row.get("source") : null)
                 .name("channel", row -> row.get("channel"));
         for (Verdict verdict : Verdict.values()) {
-            // Nothing expires by default.
-            if (verdict != Verdict.EXPIRED || reports.stream().anyMatch(report -> report.count(verdict) > 0)) {
+            if (!SHOWN_IF_ANY.contains(verdict) || reports.stream().anyMatch(report -> report.count(verdict) > 0)) {
                 table = table.whole(verdict.text(), row -> row.get(verdict.text()));
             }
         }
@@ -238,6 +241,16 @@ record VerifyPrinter(ResultPrinter output, boolean namesSource, String window) {
         return row;
     }
 
+    /** The released field {@code discarded} includes the cancelled rows. */
+    private static OutputRow jsonCounts(VerifyReport report, String channel) {
+        Map<Verdict, Long> counts = report.counts().getOrDefault(channel, Map.of());
+        OutputRow row = withCounts(new OutputRow(), report, channel);
+        row.remove(Verdict.CANCELLED.text());
+        return row.with(
+                Verdict.DISCARDED.text(),
+                counts.getOrDefault(Verdict.DISCARDED, 0L) + counts.getOrDefault(Verdict.CANCELLED, 0L));
+    }
+
     private OutputRow json(VerifyReport report) {
         Map<Group, Remedy> remedies = remedies(report);
         return new OutputRow()
@@ -251,7 +264,7 @@ record VerifyPrinter(ResultPrinter output, boolean namesSource, String window) {
                 .with(
                         "counts",
                         report.counts().keySet().stream()
-                                .map(channel -> withCounts(new OutputRow(), report, channel))
+                                .map(channel -> jsonCounts(report, channel))
                                 .toList())
                 .with(
                         "findings",
