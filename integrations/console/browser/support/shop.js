@@ -23,7 +23,7 @@ const DEAD = [
 ];
 
 const REPEATED = ['discard-click', 'discard-enter', 'command-click', 'command-enter', 'run-click', 'run-enter', 'replay'].map((name) => `twice.${name}`);
-const LISTED = ['focus.letter', 'group.large', 'group.small', 'ticks.discard'];
+const LISTED = ['focus.letter', 'group.large', 'group.small', 'ticks.discard', 'paste.letter', 'story.discard'];
 
 export const COMMANDS = [...DEAD.map(([name]) => name), ...REPEATED, ...LISTED, 'billing.charge', 'export.poll', 'gift.wrap', 'invoice.print', 'ledger.post', 'mail.bulk', 'mail.remind', 'note.send', 'photo.resize', 'price.update', 'report.build', 'report.yearly', 'sales.confirm', 'voucher.issue'];
 

@@ -11,7 +11,11 @@ function writeConfigurations(directory, postgres, kafka) {
     source: {host: '127.0.0.1', port: postgres, database: 'shop', user: 'postgres', sslmode: 'disable'},
     kafka: {'bootstrap-servers': `127.0.0.1:${kafka}`},
     topics: {partitions: 2, replication: 1, 'min-insync-replicas': 1},
-    router: {'state-directory': `${directory}/state`, 'instance-id': 'browser', routes: {'on-dead-letter': 'continue'}},
+    router: {
+      'state-directory': `${directory}/state`,
+      'instance-id': 'browser',
+      routes: {default: 'none', rules: [{pattern: 'sales.*', topic: 'shop.events.{context}'}], 'on-dead-letter': 'continue'},
+    },
     // Only ledger.post stops its key, so that the pages show both kinds of dead letter.
     executor: {'on-dead-letter': 'continue', 'on-missing-handler': 'wait', 'retry-by-name': {'ledger.post': {'on-dead-letter': 'halt-key'}, 'parcel.weigh': {'max-attempts': 1}}},
     redact: {commands: {'ledger.post': ['pin']}},

@@ -87,3 +87,21 @@ test('the log has one entry for a page of ticked dead letters of two channels', 
   const text = await page.locator('tbody tr').textContent();
   expect(ids.filter((id) => !text.includes(id))).toEqual([]);
 });
+
+test('a story calls a discarded event and a discarded command discarded', async ({page}) => {
+  const key = 'story.discard-1';
+  await fail('story.discard', 1);
+  await sql("INSERT INTO tailrace.outbox (event_name, ordering_key, payload) VALUES ('story.unrouted', $1, '{}')", key);
+  await open(page, `letters?key=${key}`);
+  await expect(rows(page, 'no-route')).toHaveCount(1);
+  await expect(rows(page, key)).toHaveCount(2);
+  await page.getByRole('checkbox', {name: 'Select all on this page'}).check();
+  await button(page, 'Discard selected…').click();
+  await button(page, 'Discard 2 dead letters').click();
+  await expect(notice(page)).toContainText('Discard in commands: 1');
+
+  await open(page, `find?q=${key}`);
+  await expect(page.locator('.story-state')).toHaveText([/^Discarded/, /^Discarded/], {timeout: 15_000});
+  await expect(page.locator('.story-verdict')).toContainText('none stuck: 2 discarded.');
+  await photograph(page, 'story-discarded');
+});

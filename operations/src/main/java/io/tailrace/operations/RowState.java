@@ -11,7 +11,7 @@ public enum RowState {
     UNKNOWN("State unknown"),
     UNROUTED("Waits for the router"),
     UNDELIVERABLE("Waits for its destination topic"),
-    PASSED("Delivered or discarded; no audit copy was found"),
+    PASSED("Has left the router; no audit copy was found"),
     DELIVERED("Delivered"),
     UNRECORDED("No inbox row: not handled yet, or purged"),
     SKIPPED("Skipped: a different event has its id"),
@@ -26,6 +26,8 @@ public enum RowState {
     DEAD("Dead letter"),
     STOPPED("Dead letter that stops its key"),
     EXPIRED("Never delivered: its dead letter has expired"),
+    /** Only a trace tells this state from {@link #CANCELLED} and {@link #PASSED}, because only Kafka records a discard. */
+    DISCARDED("Discarded"),
     CANCELLED("Cancelled");
 
     /** The states of a row whose column {@code status} is {@code PENDING}. */
@@ -86,7 +88,7 @@ public enum RowState {
                 "The row became due over a minute ago, and is running now. If the row does not finish,"
                         + " check what its handler is waiting for. If a webhook's job has ended, tailrace end-lease frees the row.";
             case DUE -> "The row has been due for over a minute. Check that all parts are running and keep up.";
-            case SCHEDULED, PASSED, DELIVERED, SKIPPED, COMPLETED, EXPIRED, CANCELLED -> "";
+            case SCHEDULED, PASSED, DELIVERED, SKIPPED, COMPLETED, EXPIRED, DISCARDED, CANCELLED -> "";
         };
     }
 }

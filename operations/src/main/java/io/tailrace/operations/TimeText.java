@@ -47,6 +47,11 @@ public final class TimeText {
             .appendOffset("+HH:MM:ss", "UTC")
             .toFormatter(Locale.ROOT);
 
+    private static final DateTimeFormatter SHOWN_EXACTLY = new DateTimeFormatterBuilder()
+            .appendPattern("uuuu-MM-dd HH:mm:ss.SSS ")
+            .appendOffset("+HH:MM:ss", "UTC")
+            .toFormatter(Locale.ROOT);
+
     /** Hours east of UTC. An abbreviation with several meanings, such as CST, is read only in its own zone. */
     private static final Map<String, Integer> ABBREVIATIONS =
             Map.of("Z", 0, "UTC", 0, "GMT", 0, "CET", 1, "CEST", 2, "EET", 2, "EEST", 3, "EST", -5, "EDT", -4);
@@ -56,6 +61,11 @@ public final class TimeText {
     /** Returns, for example, {@code 2030-01-01 09:00:00 +01:00} or {@code 2030-01-01 08:00:00 UTC}. */
     public static String format(Instant instant, ZoneId zone) {
         return SHOWN.format(instant.atZone(zone));
+    }
+
+    /** Like {@link #format}, with the milliseconds if there are any. */
+    public static String formatExactly(Instant instant, ZoneId zone) {
+        return (instant.getNano() < 1_000_000 ? SHOWN : SHOWN_EXACTLY).format(instant.atZone(zone));
     }
 
     /**

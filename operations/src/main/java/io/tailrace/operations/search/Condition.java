@@ -11,6 +11,7 @@ import java.util.stream.Stream;
 record Condition(String sql, List<Object> values) {
 
     static final Condition ANY = of("true");
+    static final Condition UNFINISHED = of("status IN ('PENDING', 'DEAD')");
 
     static Condition of(String sql, Object... values) {
         return new Condition(sql, List.of(values));

@@ -9,7 +9,6 @@ import io.tailrace.operations.trace.Gaps;
 import io.tailrace.operations.trace.RawEvents;
 import io.tailrace.operations.trace.RawEvents.Seen;
 import java.time.Instant;
-import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -90,9 +89,17 @@ final class EmittedEvents {
         return records;
     }
 
-    /** Returns the newest matching events. */
-    Collection<Seen> matches() {
-        return matches;
+    /** Returns the newest matching events that no table has. The others count by their rows, which may be far older. */
+    List<Seen> withoutRow(List<TableSearch> tables) {
+        Set<UUID> unstored = new HashSet<>();
+        matches.forEach(match -> SearchText.uuid(match.id()).ifPresent(unstored::add));
+        if (!unstored.isEmpty()) {
+            tables.forEach(table -> table.removeStored(unstored));
+        }
+        return matches.stream()
+                .filter(match ->
+                        SearchText.uuid(match.id()).map(unstored::contains).orElse(true))
+                .toList();
     }
 
     Stream<String> causedBy(Set<String> causes) {

@@ -100,7 +100,8 @@ public record RowList(
     public String describe(ZoneId zone) {
         return "Searched the tables for rows written %s.%s"
                 .formatted(
-                        Story.Coverage.span(window, zone), note.map(" "::concat).orElse(""));
+                        Story.Coverage.span(window, zone, false),
+                        note.map(" "::concat).orElse(""));
     }
 
     /** @param found one row more than the limit, if there is a further page */

@@ -54,6 +54,7 @@ public record Story(
      * What a search has looked at.
      *
      * @param window empty for a row id, which is found at any age
+     * @param hasOlder whether so many rows match that the window begins later than was asked for
      * @param notes what the window does not include
      * @param cuts what was found, but is too much to show
      * @param gaps what could not be read, and why
@@ -61,6 +62,7 @@ public record Story(
      */
     public record Coverage(
             Optional<TimeWindow> window,
+            boolean hasOlder,
             List<String> notes,
             List<String> cuts,
             List<String> gaps,
@@ -70,22 +72,32 @@ public record Story(
             return cuts.isEmpty() && gaps.isEmpty();
         }
 
+        /** Returns the end of the search that finds the rows for which this one had no room. */
+        public Optional<Instant> olderUntil() {
+            return window.filter(_ -> hasOlder).map(TimeWindow::since);
+        }
+
         /** Says in sentences how far back the search looked. */
         public String describe(ZoneId zone) {
             String scope = window.map(
-                            searched -> ("Searched the rows written %s. Older rows are found only if they block"
-                                            + " this key, or are matching dead letters.")
-                                    .formatted(span(searched, zone)))
+                            searched -> ("Searched the rows written %s. Older rows are found only if they still"
+                                            + " wait, or are dead letters.")
+                                    .formatted(span(searched, zone, hasOlder)))
                     .orElse("Searched for this row, its causes, and what it caused up to a day after its last step.");
             return Stream.concat(Stream.of(scope), notes.stream()).collect(Collectors.joining(" "));
         }
 
-        /** Returns a phrase such as "since 2030-01-01 09:00:00 UTC". */
-        static String span(TimeWindow window, ZoneId zone) {
-            String since = TimeText.format(window.since(), zone);
+        /**
+         * Returns a phrase such as "since 2030-01-01 09:00:00 UTC".
+         *
+         * @param beginsAtRow whether the start lies between two rows, so that its milliseconds matter
+         */
+        static String span(TimeWindow window, ZoneId zone, boolean beginsAtRow) {
+            String since =
+                    beginsAtRow ? TimeText.formatExactly(window.since(), zone) : TimeText.format(window.since(), zone);
             return window.until().equals(Instant.MAX)
                     ? "since " + since
-                    : "from %s until %s".formatted(since, TimeText.format(window.until(), zone));
+                    : "from %s until %s".formatted(since, TimeText.formatExactly(window.until(), zone));
         }
     }
 
@@ -224,7 +236,7 @@ public record Story(
         for (Line line : lines) {
             switch (line.state()) {
                 case DELIVERED, COMPLETED -> {}
-                case CANCELLED, EXPIRED, SKIPPED, SCHEDULED ->
+                case CANCELLED, DISCARDED, EXPIRED, SKIPPED, SCHEDULED ->
                     counts.merge(line.state().text(), 1, Integer::sum);
                 default -> counts.merge(line.isUnderWay() ? "under way" : "not confirmed", 1, Integer::sum);
             }

@@ -4,6 +4,7 @@ import io.tailrace.contract.Deadline;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
+import io.tailrace.contract.name.Topics;
 import io.tailrace.kafka.deadletter.DeadLetterIds;
 import io.tailrace.operations.TimeWindow;
 import io.tailrace.operations.deadletter.DeadLetter;
@@ -53,8 +54,7 @@ final class StoryFinder {
 
     private static final Duration USUAL_RUN = Duration.ofSeconds(10);
 
-    private static final Condition UNFINISHED = Condition.of("status IN ('PENDING', 'DEAD')");
-
+    private final RowTracer tracer;
     private final TailraceConfig config;
     private final RowLookup lookup;
     private final Instant now;
@@ -70,6 +70,7 @@ final class StoryFinder {
     private final Set<String> cuts = new LinkedHashSet<>();
 
     StoryFinder(RowTracer tracer, RowLookup lookup, Instant now, Deadline deadline) {
+        this.tracer = tracer;
         this.config = tracer.config();
         this.lookup = lookup;
         this.now = now;
@@ -92,24 +93,34 @@ final class StoryFinder {
                         .findFirst()
                         .orElse(window)
                 : window;
-        EmittedEvents emitted = new EmittedEvents(text, span, MAX_MATCHES + 1, lookup.gaps());
+        EmittedEvents emitted = new EmittedEvents(text, span, MAX_ROWS + 1, lookup.gaps());
         Optional<String> key = isOnlyId ? Optional.empty() : Optional.of(text.text);
         List<String> stuck = stuckMatches(text);
-        List<ListedRow> stored = isOnlyId ? List.of() : search(window, text.condition(), MAX_MATCHES + 1);
-        // The topic can be far slower than the tables, and must leave time for the steps after it.
-        Deadline share = Deadline.after(deadline.remaining().dividedBy(3));
-        lookup.gaps().attempt(Gaps.KAFKA, () -> emitted.read(config, tables, key, share));
-        add(Stream.concat(stuck.stream(), isOnlyId ? Stream.of() : newestMatches(stored, emitted)), emitted, MAX_ROWS);
+        List<ListedRow> stored = isOnlyId ? List.of() : search(window, text.condition(), MAX_ROWS + 1);
+        lookup.gaps().attempt(Gaps.KAFKA, () -> emitted.read(config, tables, key, share()));
+        Matches matches = isOnlyId ? Matches.NONE : Matches.newest(stored, emitted.withoutRow(tables));
+        matches.cut()
+                .ifPresent(_ -> cuts.add(
+                        "More than %s rows match, so the story has only the newest, and the older ones that still wait."
+                                .formatted(MAX_MATCHES)));
+        Stream<String> waiting = isOnlyId ? Stream.of() : unfinished(stored, text, window);
+        add(Stream.of(stuck.stream(), waiting, matches.ids().stream()).flatMap(ids -> ids), emitted, MAX_ROWS);
         // Rows that name the id in another column are found in the same pass as its effects.
         Condition related = isOnlyId ? text.condition() : Condition.of("false");
         addEffects(related, emitted);
-        follow(List.copyOf(traces.values()), generation -> add(causes(generation), emitted, MAX_ROWS + MAX_MATCHES));
+        follow(List.copyOf(traces.values()), generation -> {
+            List<RowTrace> causes = add(causes(generation), emitted, MAX_ROWS + MAX_MATCHES);
+            return matches.cut().isPresent() ? withoutOlderMatches(causes, text) : causes;
+        });
 
         List<Story.Line> lines = StoryTree.lines(traces.values());
         Story.AsTenant asTenant = lines.isEmpty() ? asTenant(text.text, window) : Story.AsTenant.NOTHING;
         List<String> similar = lines.isEmpty() ? similarKeys(text, window) : List.of();
         Story.Coverage coverage = new Story.Coverage(
-                isOnlyId ? Optional.empty() : Optional.of(window),
+                isOnlyId
+                        ? Optional.empty()
+                        : Optional.of(new TimeWindow(matches.cut().orElse(window.since()), window.until())),
+                matches.cut().isPresent(),
                 Stream.of(RowSearch.purgeNote(config, span, now), emitted.note())
                         .flatMap(Optional::stream)
                         .toList(),
@@ -139,22 +150,27 @@ final class StoryFinder {
                 .toList();
     }
 
-    private Stream<String> newestMatches(List<ListedRow> stored, EmittedEvents emitted) {
-        Map<String, Instant> times = new HashMap<>();
-        emitted.matches().forEach(event -> times.put(event.id(), event.capturedAt()));
-        stored.forEach(row -> times.put(row.id(), row.writtenAt()));
-        if (times.size() > MAX_MATCHES) {
-            cuts.add(("More than %s rows match. The result has the newest rows, and older rows that"
-                            + " are stuck. To see the others, search with an earlier end time.")
+    /** For a read that can be far slower than the others, and must leave time for the steps after it. */
+    private Deadline share() {
+        return Deadline.after(deadline.remaining().dividedBy(3));
+    }
+
+    /** A command that is scheduled for later is in no index of keys, so the older ones take a scan of the table. */
+    private Stream<String> unfinished(List<ListedRow> inWindow, SearchText text, TimeWindow window) {
+        List<ListedRow> found = new ArrayList<>(inWindow);
+        TableSearch.all(tracer, List.of(Topics.COMMANDS), now, share(), lookup.gaps())
+                .forEach(table ->
+                        found.addAll(table.unfinishedBefore(window.since(), text.condition(), MAX_MATCHES + 1)));
+        List<String> ids = found.stream()
+                .filter(ListedRow::isUnfinished)
+                .map(ListedRow::id)
+                .distinct()
+                .toList();
+        if (ids.size() > MAX_MATCHES) {
+            cuts.add("Of more than %s commands that wait or are dead, older ones may be left out."
                     .formatted(MAX_MATCHES));
         }
-        Stream<String> newest = times.entrySet().stream()
-                .sorted(Map.Entry.<String, Instant>comparingByValue()
-                        .thenComparing(Map.Entry::getKey)
-                        .reversed())
-                .limit(MAX_MATCHES)
-                .map(Map.Entry::getKey);
-        return Stream.concat(stored.stream().filter(ListedRow::isUnfinished).map(ListedRow::id), newest);
+        return ids.stream().limit(MAX_MATCHES);
     }
 
     /** Follows the generations in the moments in which effects usually are, so that one long pass can serve them all. */
@@ -186,6 +202,18 @@ final class StoryFinder {
                     .forEach(row -> found.add(row.id()));
         }
         return Stream.concat(found.stream(), emitted.causedBy(texts));
+    }
+
+    /** A finished cause from before the cut would stand in a time whose other rows are missing. Returns the others. */
+    private List<RowTrace> withoutOlderMatches(List<RowTrace> causes, SearchText text) {
+        for (RowTrace cause : causes) {
+            if (cause.rows().stream().anyMatch(row -> text.matches(name -> header(row, name)))
+                    && StoryTree.lines(List.of(cause)).stream()
+                            .noneMatch(line -> line.isUnderWay() || line.state().isDead())) {
+                traces.remove(cause.id());
+            }
+        }
+        return causes.stream().filter(cause -> traces.containsKey(cause.id())).toList();
     }
 
     /** The other effects of a cause are left out: one nightly job may have written to every customer. */
@@ -254,7 +282,7 @@ final class StoryFinder {
     private List<ListedRow> search(TimeWindow window, Condition condition, int limit) {
         List<ListedRow> found = new ArrayList<>(TableSearch.newest(tables, window, condition, limit));
         if (found.size() == limit) {
-            found.addAll(0, TableSearch.newest(tables, window, condition.and(UNFINISHED), MAX_MATCHES));
+            found.addAll(0, TableSearch.newest(tables, window, condition.and(Condition.UNFINISHED), MAX_MATCHES));
         }
         found.forEach(row -> keysById.computeIfAbsent(row.id(), any -> new HashSet<>())
                 .add(row.key().orElse("")));

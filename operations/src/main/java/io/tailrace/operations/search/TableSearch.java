@@ -33,6 +33,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -139,6 +140,26 @@ final class TableSearch {
         return new Scan(connection, TimeWindow.UNBOUNDED, condition, limit, new ArrayList<>()).run();
     }
 
+    /**
+     * Returns the newest matching commands that were written before a time, and still wait or are dead. It reads the whole table by its pages, which is
+     * far faster than following the ids back to the first.
+     */
+    List<ListedRow> unfinishedBefore(Instant end, Condition condition, int limit) {
+        List<ListedRow> found = new ArrayList<>();
+        read(connection -> {
+            Scan scan = new Scan(
+                    connection, new TimeWindow(Instant.MIN, end), Condition.UNFINISHED.and(condition), limit, found);
+            scan.byPages(
+                    layout(connection),
+                    percent ->
+                            ("The time ran out after %s %% of the commands of %s, so older commands that still wait may be"
+                                            + " missing. Give the command line a longer --timeout.")
+                                    .formatted(percent, source));
+            return found;
+        });
+        return found;
+    }
+
     private List<ListedRow> scan(TimeWindow window, Condition condition, int limit) {
         List<ListedRow> found = new ArrayList<>();
         read(connection -> new Scan(connection, window, condition, limit, found).run());
@@ -231,7 +252,12 @@ final class TableSearch {
             if (known.isOrdered) {
                 byIds();
             } else {
-                byPages(known);
+                byPages(
+                        known,
+                        percent ->
+                                ("The time ran out after %s %% of the %s of %s. The whole table must be read, because it has"
+                                                + " no ordered index on ids of version 7. Give the command line a longer --timeout.")
+                                        .formatted(percent, kind, source));
             }
             return found;
         }
@@ -275,14 +301,11 @@ final class TableSearch {
         }
 
         /** New rows fill the pages that a purge has freed, so any page can hold rows of the window. */
-        private void byPages(Layout known) throws SQLException {
+        void byPages(Layout known, LongFunction<String> gap) throws SQLException {
             long step = Math.max(1, PAGES_PER_STATEMENT / known.partitions);
             for (long end = known.pages; end > 0; end -= step) {
                 if (deadline.isExpired()) {
-                    gaps.add(
-                            ("The time ran out after %s %% of the %s of %s. The whole table must be read, because it has"
-                                            + " no ordered index on ids of version 7. Give the command line a longer --timeout.")
-                                    .formatted(100 - 100 * end / known.pages, kind, source));
+                    gaps.add(gap.apply(100 - 100 * end / known.pages));
                     return;
                 }
                 select("location > '(%s,0)' AND location < '(%s,0)' AND %s"

@@ -11,7 +11,6 @@ import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.PayloadForm;
 import io.tailrace.contract.route.RoutePattern;
 import io.tailrace.kafka.subscription.Enrollment;
-import io.tailrace.operations.ExpiryRecord;
 import io.tailrace.operations.OperatorDatabase;
 import io.tailrace.operations.RowState;
 import io.tailrace.operations.deadletter.DeadLetter;
@@ -29,7 +28,7 @@ import java.util.stream.Stream;
 /** The events and commands that have one id, while a lookup gathers their facts. Not thread-safe. */
 final class FoundRows {
 
-    private static final Set<RowState> LEFT_BY_EXPIRY = Set.of(RowState.UNKNOWN, RowState.PASSED, RowState.CANCELLED);
+    private static final Set<RowState> LEFT_BY_A_LETTER = Set.of(RowState.UNKNOWN, RowState.PASSED, RowState.CANCELLED);
 
     final String id;
     final Optional<UUID> uuid;
@@ -99,23 +98,44 @@ final class FoundRows {
         }
     }
 
-    /** Whether an expired dead letter could be the reason for a row's state. */
-    boolean mayHaveExpired() {
+    /** Whether a discarded or expired dead letter could be the reason for a row's state. */
+    boolean mayHaveHadLetter() {
         return rows.stream()
                 .flatMap(row -> row.channels.values().stream())
-                .anyMatch(facts -> LEFT_BY_EXPIRY.contains(facts.progress.state()));
+                .anyMatch(facts -> LEFT_BY_A_LETTER.contains(facts.progress.state()));
     }
 
     /** @param defaultSource for the record of an older release */
-    void addExpiry(ExpiryRecord.Expiry expiry, String defaultSource) {
-        RowFacts row = row(
-                expiry.headers().text(HeaderName.CE_SOURCE).orElse(defaultSource),
-                expiry.channel().equals(Topics.COMMANDS) ? Topics.COMMANDS : Topics.EVENTS);
-        RowFacts.Channel facts = row.channel(expiry.channel());
-        if (LEFT_BY_EXPIRY.contains(facts.progress.state())) {
-            facts.progress = facts.progress.with(RowState.EXPIRED, "");
-            facts.step("Its dead letter expired after retention.dead", Optional.of(expiry.at()));
+    void addEnd(LetterEnd end, String defaultSource) {
+        String source = end.headers().text(HeaderName.CE_SOURCE).orElse(defaultSource);
+        String kind = end.channel().equals(Topics.COMMANDS) ? Topics.COMMANDS : Topics.EVENTS;
+        // Adds the row if nothing else is left of it.
+        var _ = row(source, kind);
+        for (RowFacts row : rows) {
+            if (row.source.equals(source) && row.kind.equals(kind) && mayBeOf(end, row)) {
+                RowFacts.Channel facts = row.channel(end.channel());
+                if (LEFT_BY_A_LETTER.contains(facts.progress.state())) {
+                    facts.end(end);
+                }
+            }
         }
+    }
+
+    /** Another event with the id has another key, or was committed after the dead letter had gone. */
+    private static boolean mayBeOf(LetterEnd end, RowFacts row) {
+        Optional<String> key = row.header(HeaderName.CE_PARTITIONKEY);
+        Optional<String> letterKey =
+                end.headers().text(HeaderName.CE_PARTITIONKEY).filter(text -> !text.isEmpty());
+        return (key.isEmpty() || letterKey.isEmpty() || key.equals(letterKey))
+                && committed(row) <= end.at().toEpochMilli();
+    }
+
+    /** Returns 0 if the time is not known. */
+    private static long committed(RowFacts row) {
+        return row.copies.stream()
+                .flatMapToLong(copy -> CommitTime.of(copy.headers()).stream())
+                .findFirst()
+                .orElse(0);
     }
 
     /**
@@ -148,10 +168,7 @@ final class FoundRows {
 
     /** Whether a matching pattern ended after the event's commit, and began before its delivery. An unknown time fits. */
     private static boolean takes(Enrollment enrollment, List<String> matching, RowFacts row) {
-        long committed = row.copies.stream()
-                .flatMapToLong(copy -> CommitTime.of(copy.headers()).stream())
-                .findFirst()
-                .orElse(0);
+        long committed = committed(row);
         Instant delivered = row.channel(row.kind).steps.values().stream()
                 .filter(step -> step.kind() == RowTrace.Step.Kind.DELIVERED)
                 .map(RowTrace.Step::at)

@@ -35,6 +35,8 @@ final class RowFacts {
 
     static final int MAX_PAYLOAD_BYTES = 256 * 1024;
 
+    static final String CANCELLED_STEP = "Cancelled";
+
     /** The facts of one channel. */
     static final class Channel {
         RowProgress progress = RowProgress.of(RowState.UNKNOWN);
@@ -51,6 +53,17 @@ final class RowFacts {
 
         void step(Step.Kind kind, String text, Optional<Instant> at) {
             at.ifPresent(time -> steps.putIfAbsent(text, new Step(time, kind, text)));
+        }
+
+        /** The end of a dead letter also cancels its row, which is no step of its own. */
+        void end(LetterEnd end) {
+            progress = progress.with(end.state(), "");
+            steps.remove(CANCELLED_STEP);
+            step(
+                    end.state() == RowState.EXPIRED
+                            ? "Its dead letter expired after retention.dead"
+                            : "Its dead letter was discarded",
+                    Optional.of(end.at()));
         }
 
         /** Adds a step for each stored run. The first and the last failure stand in for runs that are not stored. */

@@ -13,7 +13,6 @@ import io.tailrace.kafka.deadletter.DeadLetterIds;
 import io.tailrace.kafka.offsets.GroupProgress;
 import io.tailrace.kafka.subscription.Enrollment;
 import io.tailrace.kafka.subscription.Enrollments;
-import io.tailrace.operations.ExpiryRecord;
 import io.tailrace.operations.RowState;
 import io.tailrace.operations.TimeIds;
 import io.tailrace.operations.deadletter.DeadLetter;
@@ -30,6 +29,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.TopicAuthorizationException;
@@ -54,7 +54,6 @@ public final class RowLookup implements AutoCloseable {
     private @Nullable WaitingEvents waiting;
     private boolean knowsAllWaiting;
     private @Nullable List<DeadLetter> deadLetters;
-    private @Nullable Map<String, List<ExpiryRecord.Expiry>> expiries;
     private @Nullable Map<Enrollments.Key, Enrollment> enrollments;
     private @Nullable TopicSearch search;
 
@@ -120,9 +119,9 @@ public final class RowLookup implements AutoCloseable {
                     uncaptured.add(row);
                 }
             }
-            // Of a row that is gone, the record of its expiry may be all that is left.
-            if (found.rows.isEmpty() || found.mayHaveExpired()) {
-                addExpiries(found);
+            // Of a row that is gone, the end of its dead letter may be all that is left.
+            if (found.rows.isEmpty() || found.mayHaveHadLetter()) {
+                addLetterEnds(List.of(found));
             }
             for (RowFacts row : uncaptured) {
                 if (row.channel(row.kind).progress.state() == RowState.UNKNOWN) {
@@ -174,7 +173,7 @@ public final class RowLookup implements AutoCloseable {
                                 "The time ran out before the delivery of each event was checked. Look one up by its id.");
                     }
                 }));
-        all.values().stream().filter(FoundRows::mayHaveExpired).forEach(this::addExpiries);
+        addLetterEnds(all.values().stream().filter(FoundRows::mayHaveHadLetter).toList());
         all.values().forEach(found -> found.rows.forEach(row -> row.isBrief = true));
         return all.values().stream().map(found -> finish(found, false)).toList();
     }
@@ -196,18 +195,20 @@ public final class RowLookup implements AutoCloseable {
                 && gaps.texts.size() == before;
     }
 
-    private void addExpiries(FoundRows found) {
-        if (expiries == null) {
-            expiries = Map.of();
-            if (!gaps.hasFailed(Gaps.KAFKA)) {
-                gaps.attempt(
-                        "the expired dead letters",
-                        () -> expiries = ExpiryRecord.readAll(config, RowTracer.readTimeout(config)));
-            }
+    private void addLetterEnds(List<FoundRows> rows) {
+        if (rows.isEmpty() || gaps.hasFailed(Gaps.KAFKA)) {
+            return;
         }
-        expiries.getOrDefault(found.id, List.of())
-                .forEach(expiry ->
-                        found.addExpiry(expiry, config.eachSource().get(0).ceSource()));
+        Map<String, FoundRows> byId = rows.stream().collect(Collectors.toMap(found -> found.id, found -> found));
+        gaps.attempt("the discarded and expired dead letters", () -> {
+            for (LetterEnd end : LetterEnd.read(config, byId.keySet())) {
+                // A subscription that was renamed or forgotten has no line in a trace.
+                if (config.channels().contains(end.channel())) {
+                    Objects.requireNonNull(byId.get(end.rowId()))
+                            .addEnd(end, config.eachSource().getFirst().ceSource());
+                }
+            }
+        });
     }
 
     private Optional<Enrollment> enrollment(String subscription, String ceSource) {

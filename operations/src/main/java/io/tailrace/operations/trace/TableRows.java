@@ -382,7 +382,7 @@ final class TableRows {
             facts.step("Received", time(found, "created_at"));
         }
         facts.failures(time(found, "first_failed_at"), time(found, "failed_at"));
-        facts.step(state == RowState.CANCELLED ? "Cancelled" : "Completed", time(found, "completed_at"));
+        facts.step(state == RowState.CANCELLED ? RowFacts.CANCELLED_STEP : "Completed", time(found, "completed_at"));
         facts.step("Fell due", time(found, "fell_due"));
         return facts;
     }

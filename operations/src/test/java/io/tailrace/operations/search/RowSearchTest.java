@@ -176,6 +176,49 @@ class RowSearchTest {
     }
 
     @Test
+    void pagesThroughABusyKeyWithoutSplittingAMillisecond() throws SQLException {
+        commands(
+                "id, command_name, ordering_key, status",
+                "SELECT id_at((1 + n / 60) * interval '1 ms', n), 'ok', 'k', 'COMPLETED' FROM generate_series(0, 129) n");
+
+        List<Integer> sizes = new ArrayList<>();
+        TimeWindow window = LAST_DAY;
+        for (int page = 0; page < 3; page++) {
+            Story story = search().find("k", window, false);
+            sizes.add(story.lines().size());
+            window = new TimeWindow(
+                    Instant.MIN, story.coverage().window().orElseThrow().since());
+        }
+
+        assertThat(sizes).containsExactly(60, 60, 10);
+    }
+
+    @Test
+    void leavesTheFinishedCausesOfABusyKeyToItsOlderRows() throws SQLException {
+        commands("id, command_name, ordering_key, status, causation_id", """
+                SELECT id_at(n * interval '1 s', n), 'row-' || n, 'k', 'COMPLETED',
+                       CASE WHEN n <= 20 THEN id_at((n + 250) * interval '1 s', n + 250) END FROM generate_series(1, 300) n""");
+
+        assertThat(tree(find("k")))
+                .isEqualTo(
+                        IntStream.range(0, 50).mapToObj(n -> "row-" + (50 - n)).toList());
+    }
+
+    @Test
+    void findsWaitingCommandsOfAnyAge() throws SQLException {
+        commands("id, command_name, ordering_key, correlation_id, status, run_at", """
+                VALUES (id_at('40 days', 1), 'renew', 'k', 'req', 'PENDING', now() + interval '1 day'),
+                       (id_at('2 days', 2), 'old', 'k', 'req', 'COMPLETED', now()),
+                       (id_at('2 days', 3), 'other', 'l', NULL, 'PENDING', now()),
+                       (id_at('1 h', 4), 'mail', 'k', 'req', 'COMPLETED', now())""");
+
+        assertThat(tree(find("k"))).containsExactly("renew", "mail");
+        assertThat(find("req").verdict()).endsWith("none stuck: 1 scheduled.");
+        assertThat(search(Duration.ZERO).find("k", LAST_DAY, false).coverage().gaps())
+                .anyMatch(gap -> gap.contains("older commands that still wait"));
+    }
+
+    @Test
     void neverSaysNotFoundForWhatItCouldNotRead() throws SQLException {
         commands("command_name, ordering_key, status", "VALUES ('mail', 'k', 'COMPLETED')");
         assertThat(find("k").verdict()).isEqualTo("1 row in the searched time, all done.");

@@ -10,6 +10,8 @@ import io.tailrace.cli.verbs.TimeWindowOptions;
 import io.tailrace.cli.verbs.Verb;
 import io.tailrace.contract.SafeText;
 import io.tailrace.contract.header.HeaderName;
+import io.tailrace.contract.name.Topics;
+import io.tailrace.operations.RowState;
 import io.tailrace.operations.ShellText;
 import io.tailrace.operations.TimeWindow;
 import io.tailrace.operations.TypedText;
@@ -83,9 +85,24 @@ public final class TraceVerb extends Verb.WithOutput {
             output.printJson(toJson(story));
         } else {
             new StoryPrinter(output, story).print();
+            story.coverage().olderUntil().ifPresent(this::printOlder);
         }
         // Scripts rely on 0 for a row that its id has found. They learn of a failed server from the gaps.
         return story.coverage().lacksServer() && story.row().isEmpty() ? ExitCodes.FAILED : ExitCodes.OK;
+    }
+
+    private void printOlder(Instant end) {
+        List<String> call = new ArrayList<>(List.of("trace"));
+        given("--since").ifPresent(call::add);
+        call.add("--until=" + end);
+        call.addAll(text.startsWith("-") ? List.of("--", text) : List.of(text));
+        err().println("To see the older rows: " + SafeText.singleLine(ShellText.commandLine(ProgramName.get(), call)));
+    }
+
+    /** Returns an option as it was typed. */
+    private Optional<String> given(String option) {
+        return Optional.ofNullable(spec.commandLine().getParseResult().matchedOption(option))
+                .map(matched -> option + "=" + matched.originalStringValues().getFirst());
     }
 
     private String whyEmpty(Story story) {
@@ -113,11 +130,8 @@ public final class TraceVerb extends Verb.WithOutput {
         List<String> advice = new ArrayList<>();
         if (story.asTenant().hasRows()) {
             List<String> rows = new ArrayList<>(List.of("rows", tenant));
-            for (String option : List.of("--since", "--until")) {
-                Optional.ofNullable(spec.commandLine().getParseResult().matchedOption(option))
-                        .ifPresent(given -> rows.add(
-                                option + "=" + given.originalStringValues().get(0)));
-            }
+            given("--since").ifPresent(rows::add);
+            given("--until").ifPresent(rows::add);
             advice.add("`%s` lists its rows.".formatted(ShellText.commandLine(ProgramName.get(), rows)));
         }
         if (story.asTenant().hasDeadLetters()) {
@@ -194,6 +208,7 @@ public final class TraceVerb extends Verb.WithOutput {
 
     private static OutputRow toJson(RowTrace.Delivery delivery) {
         return KeysVerb.withProgress(new OutputRow().with("of", delivery.channel()), delivery.progress())
+                .with("state", releasedState(delivery).text())
                 .with("head", delivery.queue().map(key -> key.head().id()))
                 .with(
                         "headReason",
@@ -203,5 +218,13 @@ public final class TraceVerb extends Verb.WithOutput {
                         delivery.steps().stream()
                                 .map(step -> Map.of("at", step.at().toString(), "text", step.text()))
                                 .toList());
+    }
+
+    /** Scripts know a discarded row by the state in which the discard leaves it. Its {@code reason} names the discard. */
+    private static RowState releasedState(RowTrace.Delivery delivery) {
+        if (delivery.progress().state() != RowState.DISCARDED) {
+            return delivery.progress().state();
+        }
+        return delivery.channel().equals(Topics.EVENTS) ? RowState.PASSED : RowState.CANCELLED;
     }
 }

@@ -203,8 +203,17 @@ final class RowDetails {
             case DELIVERED, COMPLETED -> Tone.GOOD;
             case DEAD, STOPPED -> Tone.BAD;
             case RETRYING, UNDELIVERABLE, PAUSED, LIMITED, BLOCKED -> Tone.WARN;
-            case UNKNOWN, UNROUTED, PASSED, UNRECORDED, SKIPPED, DUE, RUNNING, SCHEDULED, EXPIRED, CANCELLED ->
-                Tone.MUTED;
+            case UNKNOWN,
+                    UNROUTED,
+                    PASSED,
+                    UNRECORDED,
+                    SKIPPED,
+                    DUE,
+                    RUNNING,
+                    SCHEDULED,
+                    EXPIRED,
+                    DISCARDED,
+                    CANCELLED -> Tone.MUTED;
         };
     }
 

@@ -27,6 +27,7 @@ import io.tailrace.operations.search.RowSearch;
 import io.tailrace.operations.search.Story;
 import j2html.tags.DomContent;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -90,11 +91,12 @@ final class StoryPage {
                 && visit.request().parameter("since").isEmpty();
         return div(
                 div(RowDetails.gaps(coverage.gaps())),
+                div(RowDetails.gaps(coverage.cuts()))
+                        .with(coverage.olderUntil().stream().map(end -> olderRows(visit, story, end))),
                 story.asTenant().equals(Story.AsTenant.NOTHING)
                         ? new StoryView(visit, story, rowDetails).render()
                         : tenantOffer(visit, story),
-                div(RowDetails.gaps(coverage.cuts()))
-                        .condWith(
+                div().condWith(
                                 !story.similarKeys().isEmpty(),
                                 each(
                                         h2("Keys that contain this text"),
@@ -104,7 +106,7 @@ final class StoryPage {
                 p(
                                 text(coverage.describe(visit.zone()) + " "),
                                 Ui.when(
-                                        isDefault,
+                                        isDefault && !coverage.hasOlder(),
                                         Ui.link("Look back a week", "find", Map.of("q", story.text(), "since", "7d"))))
                         .withClasses("coverage", "note"),
                 div(Ui.when(
@@ -121,6 +123,15 @@ final class StoryPage {
                 div().with(story.row().stream()
                         .flatMap(trace ->
                                 trace.rows().stream().map(row -> rowDetails.show(visit, story, trace.id(), row)))));
+    }
+
+    private static DomContent olderRows(Visit visit, Story story, Instant end) {
+        Request request = visit.request();
+        Map<String, String> search = Map.of(
+                "q", request.parameter("q").orElse(story.text()),
+                "since", request.parameter("since").orElse(""),
+                "until", end.toString());
+        return p(a("Show the older rows").withHref(Ui.address("find", search)).withClass("button"));
     }
 
     /** A tenant has too many rows for one story, so the lists take over. */

@@ -91,6 +91,43 @@ class VerifyHistoryTest {
     }
 
     @Test
+    void verifyAndTraceTellACancelledRowFromADiscardedOne(Stack stack) throws SQLException {
+        try (VerifiedPipeline pipeline =
+                new VerifiedPipeline(stack, settings -> settings.subscription(BILLING, "sales.*"))) {
+            pipeline.startExecutor();
+            pipeline.awaitStream(BILLING);
+            pipeline.parts.start(PipelineStage.ROUTER, PipelineStage.ENGINE);
+            String event = pipeline.app.queryString(
+                    "INSERT INTO tailrace.outbox (event_name, payload) VALUES ('sales.failing', '{\"fail\": 9}') RETURNING id");
+            String command = pipeline.app.queryString(
+                    "INSERT INTO tailrace.internal_command (command_name, payload) VALUES ('shop.work', '{\"rejectUnless\": \"repaired\"}') RETURNING id");
+            String timer = pipeline.app.queryString(
+                    "INSERT INTO tailrace.internal_command (command_name, run_at) VALUES ('shop.work', now() + '1 day') RETURNING id");
+            pipeline.awaitRecords(pipeline.parts.topics().deadLetters(BILLING), 1);
+            pipeline.awaitRecords(pipeline.parts.topics().deadLetters(Topics.COMMANDS), 1);
+            pipeline.parts.run("dlq discard --channel billing " + event);
+            pipeline.parts.run("dlq discard --channel commands " + command);
+            pipeline.parts.run("commands cancel " + timer);
+
+            for (String id : List.of(event, command)) {
+                assertThat(pipeline.parts.run("trace " + id))
+                        .contains("none stuck: 1 discarded.")
+                        .doesNotContainIgnoringCase("cancelled");
+                assertThat(pipeline.parts.run("trace -o json " + id))
+                        .contains("\"state\" : \"cancelled\"")
+                        .doesNotContain("\"state\" : \"discarded\"");
+            }
+            assertThat(pipeline.parts.run("trace " + timer)).contains("none stuck: 1 cancelled.");
+            assertThat(pipeline.parts.run("verify --since 1h").replaceAll("[ \t]+", " "))
+                    .containsIgnoringCase("delivered waiting dead cancelled discarded missing")
+                    .contains("commands 0 0 0 1 1 0", "billing 0 0 0 0 1 0");
+            assertThat(pipeline.parts.run("verify --since 1h -o json"))
+                    .contains("\"discarded\" : 2")
+                    .doesNotContain("\"cancelled\"");
+        }
+    }
+
+    @Test
     void judgesLaterCopiesOfDeadAndDiscardedEventsAndReconcilesOneSubscription(Stack stack) throws SQLException {
         try (VerifiedPipeline pipeline =
                 new VerifiedPipeline(stack, settings -> settings.subscription(BILLING, "sales.*"))) {
