@@ -10,6 +10,7 @@ const OLD_SECONDS = 15;
 const main = document.getElementById('main');
 const pause = document.getElementById('pause');
 const offline = document.getElementById('offline');
+const loggedOut = document.getElementById('logged-out');
 
 const isLoading = () => main.ariaBusy === 'true';
 const isPaused = () => pause.ariaPressed === 'true';
@@ -75,10 +76,13 @@ let updatedAt = Date.now();
 async function refresh(withContent) {
   try {
     const address = location.origin + location.pathname + location.search;
-    const response = await fetch(address, {headers: {'X-Refresh': '1'}, redirect: 'error', signal: AbortSignal.timeout(TIMEOUT_MS)});
-    offline.hidden = response.ok;
+    const response = await fetch(address, {headers: {'X-Refresh': '1'}, redirect: 'manual', signal: AbortSignal.timeout(TIMEOUT_MS)});
     const page = new DOMParser().parseFromString(await response.text(), 'text/html');
-    if (!response.ok) return;
+    // An application that embeds the console may redirect to its login, or answer with that page.
+    const needsLogin = response.ok ? !page.getElementById('logged-out') : response.type === 'opaqueredirect' || [401, 403].includes(response.status);
+    loggedOut.hidden = !needsLogin;
+    offline.hidden = response.ok || needsLogin;
+    if (!response.ok || needsLogin) return;
     for (const count of document.querySelectorAll('.count')) update(count, page.getElementById(count.id));
     // Rows must not move under a pointer that is about to click, or while some are ticked.
     if (withContent && (isLoading() || !(isAboutToClick() || ticks().length > 0))) {
@@ -92,6 +96,7 @@ async function refresh(withContent) {
       updatedAt = Date.now();
     }
   } catch {
+    loggedOut.hidden = true;
     offline.hidden = false;
   }
 }

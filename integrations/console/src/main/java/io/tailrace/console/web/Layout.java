@@ -61,6 +61,12 @@ public record Layout(String namespace) {
                         p("The console does not answer. This page is out of date.")
                                 .withId("offline")
                                 .withClasses("notice", "bad")
+                                .isHidden(),
+                        p(
+                                        text("You are no longer logged in, so this page is out of date. "),
+                                        a("Log in again").withHref(""))
+                                .withId("logged-out")
+                                .withClasses("notice", "bad")
                                 .isHidden())
                 .withId("notices")
                 .attr("role", "status");
