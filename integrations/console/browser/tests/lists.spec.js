@@ -64,3 +64,29 @@ test('the log finds each of 1,000 cancelled commands, and keeps their entry fold
   await button(rows(page, name), 'Resume').click();
   await expect(notice(page)).toContainText('is resumed');
 });
+
+async function press(page, ...keys) {
+  for (const key of keys) await page.keyboard.press(key);
+}
+
+test('the keyboard reaches the actions of a list without passing its rows', async ({page}) => {
+  await open(page, 'letters?name=crm.sync');
+  await page.locator('td [type=checkbox]').nth(25).press('Space');
+  await press(page, 'Tab');
+  await photograph(page, 'skip-to-actions');
+  await press(page, 'Enter', 'Tab');
+  await expect(button(page, 'Replay selected…')).toBeFocused({timeout: 1000});
+
+  await press(page, 'Tab', 'Tab');
+  await photograph(page, 'skip-rows');
+  await press(page, 'Enter', 'Tab');
+  await expect(link(page, 'Next')).toBeFocused({timeout: 1000});
+
+  await schedule('keyboard.remind', 20, '1 day');
+  await open(page, 'commands?name=keyboard.remind');
+  await page.locator('td [type=checkbox]').nth(10).press('Space');
+  await press(page, 'Tab');
+  await photograph(page, 'skip-to-cancel');
+  await press(page, 'Enter', 'Tab');
+  await expect(button(page, 'Cancel selected…')).toBeFocused({timeout: 1000});
+});

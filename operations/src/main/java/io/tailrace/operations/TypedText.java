@@ -3,6 +3,7 @@ package io.tailrace.operations;
 import io.tailrace.contract.SafeText;
 import io.tailrace.contract.name.NamePattern;
 import io.tailrace.contract.name.RowName;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
@@ -50,6 +51,18 @@ public final class TypedText {
         return typed.isEmpty()
                 ? List.of(typed)
                 : spellings(typed.get()).stream().map(Optional::of).toList();
+    }
+
+    /**
+     * Returns the spelling that the actions of a list must carry: the first one that a listed row has.
+     *
+     * @param found the keys or tenants of the rows that a search has found for the typed text
+     */
+    public static String stored(String typed, Stream<String> found) {
+        List<String> candidates = spellings(typed);
+        return found.filter(candidates::contains)
+                .min(Comparator.comparingInt(candidates::indexOf))
+                .orElse(typed);
     }
 
     /** Returns the {@link #spellings(String)} as the parameter of {@code = ANY (?::text[])}. */

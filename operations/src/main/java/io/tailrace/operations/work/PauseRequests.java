@@ -13,6 +13,7 @@ import io.tailrace.operations.OperationFailedException;
 import io.tailrace.operations.OperatorDatabase;
 import io.tailrace.operations.TypedText;
 import io.tailrace.operations.WorkTable;
+import io.tailrace.postgres.IndexPlans;
 import io.tailrace.postgres.Sql;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -39,6 +40,10 @@ public final class PauseRequests {
     /** Reads both tables if the tenant is absent, which only a mistyped request costs. */
     private static final String HAS_TENANT = """
             SELECT EXISTS (SELECT FROM ${commands} WHERE tenant_id = ?) OR EXISTS (SELECT FROM ${outbox} WHERE tenant_id = ?)""";
+
+    /** The newest 50,000 rows, because ids are ordered by time. */
+    private static final String HAS_RECENT =
+            "SELECT EXISTS (SELECT FROM (SELECT %s AS value FROM %s ORDER BY %s DESC LIMIT 50000) recent WHERE value %s ?)";
 
     private static final String QUERY_CANCELED = "57014";
 
@@ -146,6 +151,55 @@ public final class PauseRequests {
             }
         }
         return new Outcome(trimmedChannel(), trimmed, false);
+    }
+
+    /**
+     * Says that no recent row has the name or the tenant of a pause, which may then be misspelt. Never fails, because the
+     * pause is already in force.
+     *
+     * @param name one of {@link Checked#names}
+     */
+    public Optional<String> doubt(String name) {
+        try {
+            return OperatorDatabase.forConsole(config.source())
+                    .read("looking for paused rows", connection -> doubt(connection, BreakerScope.parse(name)));
+        } catch (OperationFailedException _) {
+            return Optional.of("Tailrace could not check whether a recent row has %s.".formatted(SafeText.of(name)));
+        }
+    }
+
+    private Optional<String> doubt(Connection connection, BreakerScope scope) throws SQLException {
+        IndexPlans.force(connection);
+        List<String> absent = new ArrayList<>();
+        if (!scope.name().equals("*") && !isRecentName(connection, new NamePattern(scope.name()).like())) {
+            absent.add((scope.name().contains("*") ? "a name that matches " : "the name ") + SafeText.of(scope.name()));
+        }
+        String tenant = scope.tenant();
+        if (tenant != null && !isRecentTenant(connection, tenant)) {
+            absent.add("the tenant '%s'".formatted(SafeText.of(tenant)));
+        }
+        return absent.isEmpty()
+                ? Optional.empty()
+                : Optional.of("No recent row has %s.".formatted(String.join(" or ", absent)));
+    }
+
+    /** An event of {@code emit} is only in the inbox, and one that the subscription has yet to get is only in the outbox. */
+    private boolean isRecentName(Connection connection, String like) throws SQLException {
+        if (trimmedChannel().equals(Topics.COMMANDS)) {
+            return isTrue(connection, HAS_RECENT.formatted("command_name", "${commands}", "id", "LIKE"), like);
+        }
+        String inbox = HAS_RECENT.formatted("event_name", "${inbox} WHERE subscription = ?", "event_id", "LIKE");
+        return isTrue(connection, inbox, trimmedChannel(), like)
+                || isTrue(connection, HAS_RECENT.formatted("event_name", "${outbox}", "id", "LIKE"), like);
+    }
+
+    private boolean isRecentTenant(Connection connection, String tenant) throws SQLException {
+        return isTrue(connection, HAS_RECENT.formatted("tenant_id", "${commands}", "id", "="), tenant)
+                || isTrue(connection, HAS_RECENT.formatted("tenant_id", "${outbox}", "id", "="), tenant);
+    }
+
+    private boolean isTrue(Connection connection, String query, Object... values) throws SQLException {
+        return Sql.isTrue(connection, NamedSql.of(config.source().tables()).fill(query), values);
     }
 
     /**

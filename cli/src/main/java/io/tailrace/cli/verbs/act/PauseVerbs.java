@@ -22,6 +22,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
@@ -235,7 +236,8 @@ final class PauseVerbs {
                     "already-paused");
             checked.warnings().forEach(warning -> err().println("warning: " + warning));
             checked.names().stream()
-                    .flatMap(name -> requests.runningVersions(name).stream())
+                    .flatMap(name ->
+                            Stream.concat(requests.doubt(name).stream(), requests.runningVersions(name).stream()))
                     .distinct()
                     .forEach(err()::println);
             return ExitCodes.OK;

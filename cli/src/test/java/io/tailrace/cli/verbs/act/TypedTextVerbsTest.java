@@ -97,6 +97,26 @@ class TypedTextVerbsTest {
     }
 
     @Test
+    void pauseSaysThatNoRecentRowHasANameOrTenant(Stack stack) throws Exception {
+        stack.execute(
+                "INSERT INTO tailrace.internal_command (command_name, tenant_id) VALUES ('mail', 'acme')",
+                "INSERT INTO tailrace.outbox (event_name, tenant_id) VALUES ('sales.placed', 'globex')",
+                "INSERT INTO tailrace.subscription_start VALUES ('billing', 'sales.*', now(), false)");
+
+        assertThat(run(0, "commands pause mial mail@amce sales.*").err())
+                .contains(
+                        "No recent row has the name mial.",
+                        "No recent row has the tenant 'amce'.",
+                        "No recent row has a name that matches sales.*.");
+        assertThat(run(0, "subscriptions pause billing sales.palced *@gloebx").err())
+                .contains("the name sales.palced.", "the tenant 'gloebx'.");
+        assertThat(texts(stack, PAUSES)).hasSize(5);
+        assertThat(run(0, "commands pause mail ma*@acme *").err()).isEmpty();
+        assertThat(run(0, "subscriptions pause billing * sales.placed@globex").err())
+                .doesNotContain("No recent row");
+    }
+
+    @Test
     void subscriptionsArePausedWhileKafkaIsSilent(Stack stack) throws Exception {
         stack.execute("INSERT INTO tailrace.subscription_start VALUES ('billing', 'sales.*', now(), false)");
         assertThat(run(ExitCodes.USAGE, "subscriptions pause biling").err()).contains("no subscription", "billing");

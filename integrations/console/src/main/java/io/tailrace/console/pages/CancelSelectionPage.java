@@ -60,15 +60,21 @@ record CancelSelectionPage(Backend backend) {
     }
 
     static DomContent checkbox(UUID id) {
-        return input().withType("checkbox")
-                .withName(TICKED + id)
-                .attr("form", PATH)
-                .attr("aria-label", "Select " + id);
+        return each(
+                input().withType("checkbox")
+                        .withName(TICKED + id)
+                        .attr("form", PATH)
+                        .attr("aria-label", "Select " + id),
+                Ui.linkToActions(PATH));
     }
 
     /** The buttons of a list. The checkboxes stand outside this form, because the rows have forms of their own. */
-    static DomContent buttons(Request request, SourceChoice source) {
+    static DomContent buttons(Request request, SourceChoice source, List<Pending> listed) {
         Map<String, String> filter = source.with(CommandPages.listFilter(request));
+        filter.computeIfPresent(
+                "key", (_, typed) -> TypedText.stored(typed, listed.stream().flatMap(row -> row.key().stream())));
+        filter.computeIfPresent(
+                "tenant", (_, typed) -> TypedText.stored(typed, listed.stream().flatMap(row -> row.tenant().stream())));
         return form(
                         Ui.hidden(filter),
                         button("Cancel selected…"),

@@ -51,27 +51,15 @@ import java.util.stream.Stream;
  */
 record CommandChangePage(Backend backend) {
 
+    /** @param options follow the row's id in the log, as on the command line */
+    private record Logged(String verb, String options, String result) {}
+
     void register(Routes routes) {
         routes.page("command", this::show);
-        routes.action(
-                "command-run-now",
-                request -> change(
-                        request,
-                        "run-now",
-                        "is due now",
-                        actions -> actions.runNow(channel(request), parseId(request))));
+        routes.action("command-run-now", this::runNow);
         routes.action("command-cancel", this::cancel);
         routes.action("command-end-lease", this::endLease);
-        routes.action("command-reschedule", request -> {
-            OffsetDateTime at = dueTime(request);
-            return change(
-                    request, "reschedule", "is due at " + TimeText.format(at.toInstant(), at.getOffset()), actions -> {
-                        actions.objectionToDueTime(at).ifPresent(objection -> {
-                            throw new BadRequestException(objection);
-                        });
-                        return actions.reschedule(parseId(request), at);
-                    });
-        });
+        routes.action("command-reschedule", this::reschedule);
     }
 
     /** Returns those of the running commands that will not be retried. */
@@ -203,7 +191,10 @@ record CommandChangePage(Backend backend) {
         DomContent why = Ui.field(visit.request(), "Why", "why");
         DomContent at = label(
                 span("Due time in " + visit.zone()),
-                input().withType("datetime-local").withName("at").isRequired());
+                input().withType("datetime-local")
+                        .withName("at")
+                        .withValue(visit.request().parameter("at").orElse(""))
+                        .isRequired());
         DomContent runNow = section(
                         h2("Run now"),
                         p("The command stops waiting for its time."),
@@ -244,8 +235,7 @@ record CommandChangePage(Backend backend) {
         RowActions.ActionResult result = cancellation.result();
         return report(
                 request,
-                "commands cancel",
-                result.text(),
+                new Logged("commands cancel", "", result.text()),
                 cancellation.explanation().orElse(outcome(result, "is cancelled")),
                 result == RowActions.ActionResult.OK || cancellation.isRemembered());
     }
@@ -255,18 +245,40 @@ record CommandChangePage(Backend backend) {
                 .end(channel(request), parseId(request))
                 .isPresent();
         return isEnded
-                ? report(request, "end-lease", "ok", "is no longer leased", true)
-                : report(request, "end-lease", "not-leased", "has no lease, so it was not changed", false);
+                ? report(request, new Logged("end-lease", "", "ok"), "is no longer leased", true)
+                : report(
+                        request,
+                        new Logged("end-lease", "", "not-leased"),
+                        "has no lease, so it was not changed",
+                        false);
     }
 
-    private Routes.ActionResult change(
-            Request request, String verb, String effect, RowActions.Work<RowActions.ActionResult> action) {
-        RowActions.ActionResult result = run(request, action);
+    private Routes.ActionResult runNow(Request request) {
+        RowActions.ActionResult result = run(request, actions -> actions.runNow(channel(request), parseId(request)));
         return report(
                 request,
-                "commands " + verb,
-                result.text(),
-                outcome(result, effect),
+                new Logged("commands run-now", "", result.text()),
+                outcome(result, "is due now"),
+                result == RowActions.ActionResult.OK);
+    }
+
+    private Routes.ActionResult reschedule(Request request) {
+        UUID id = parseId(request);
+        OffsetDateTime at;
+        try {
+            at = dueTime(request);
+            run(request, actions -> actions.objectionToDueTime(at)).ifPresent(objection -> {
+                throw new BadRequestException(objection);
+            });
+        } catch (BadRequestException refusal) {
+            return Routes.ActionResult.refused(
+                    refusal, request, "command", Set.of("source", "id", "name", "key", "tenant", "state", "at", "why"));
+        }
+        RowActions.ActionResult result = run(request, actions -> actions.reschedule(id, at));
+        return report(
+                request,
+                new Logged("commands reschedule", " --at " + at, result.text()),
+                outcome(result, "is due at " + TimeText.format(at.toInstant(), at.getOffset())),
                 result == RowActions.ActionResult.OK);
     }
 
@@ -289,16 +301,16 @@ record CommandChangePage(Backend backend) {
     }
 
     /** Logs an action, and returns to the list from which it came. */
-    private Routes.ActionResult report(Request request, String verb, String result, String outcome, boolean isDone) {
+    private Routes.ActionResult report(Request request, Logged entry, String outcome, boolean isDone) {
         SourceChoice source = SourceChoice.of(backend, request);
         UUID id = parseId(request);
         boolean isCommand = channel(request).equals(Topics.COMMANDS);
         new OperatorLog(backend.config())
                 .record(
                         request.user(),
-                        verb,
-                        id + (isCommand ? "" : " --channel " + channel(request)) + source.suffix(),
-                        result,
+                        entry.verb,
+                        id + entry.options + (isCommand ? "" : " --channel " + channel(request)) + source.suffix(),
+                        entry.result,
                         request.parameter("why").orElse(""));
         String origin = isCommand
                 ? Ui.address("commands", source.with(CommandPages.listFilter(request)))

@@ -161,7 +161,7 @@ public final class CommandPages {
                                         Ui.when(
                                                 !visit.readOnly()
                                                         && !scan.items().isEmpty(),
-                                                CancelSelectionPage.buttons(request, source)),
+                                                CancelSelectionPage.buttons(request, source, scan.items())),
                                         rows(visit, source, scan.items()))
                                 .condWith(
                                         scan.items().size() == PendingCommands.MAX_ROWS,

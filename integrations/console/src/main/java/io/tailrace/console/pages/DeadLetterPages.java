@@ -50,7 +50,7 @@ public final class DeadLetterPages {
 
     private Page groups(Visit visit) {
         TimeFields times = new TimeFields(visit.request(), backend.clock().instant());
-        DomContent filters = filters(visit.request(), times);
+        DomContent filters = filters(backend, visit.request(), times);
         if (times.window().isEmpty()) {
             return Page.still("Dead letters", List.of(), filters);
         }
@@ -78,7 +78,7 @@ public final class DeadLetterPages {
 
     private Page letters(Visit visit) {
         TimeFields times = new TimeFields(visit.request(), backend.clock().instant());
-        DomContent filters = filters(visit.request(), times);
+        DomContent filters = filters(backend, visit.request(), times);
         if (times.window().isEmpty()) {
             return Page.still("List of dead letters", List.of(), filters);
         }
@@ -158,7 +158,17 @@ public final class DeadLetterPages {
                 Ui.when(others > 0, div("and " + Ui.number(others) + " more").withClass("sub")));
     }
 
-    private DomContent filters(Request request, TimeFields times) {
+    /** Shows why an action is refused, with the list's filter in which the operator can correct it. */
+    static Page refusal(Backend backend, Visit visit, String title, String objection) {
+        Request list = visit.request().at("letters", visit.request().parameters());
+        return Page.still(
+                title,
+                List.of(),
+                Ui.notice(Ui.Tone.WARN, text(objection)),
+                filters(backend, list, new TimeFields(list, backend.clock().instant())));
+    }
+
+    private static DomContent filters(Backend backend, Request request, TimeFields times) {
         LetterQuery query = LetterQuery.of(request);
         List<String> channels = backend.config().channels();
         Map<String, String> fromLink = new HashMap<>(query.parameters());

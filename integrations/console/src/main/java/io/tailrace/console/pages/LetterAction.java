@@ -72,6 +72,10 @@ record LetterAction(Backend backend, String verb, String caption, String effect,
         LetterSelection selection = LetterSelection.read(backend, visit, times);
         List<DeadLetter> letters = selection.letters();
         String title = caption + " dead letters";
+        Optional<String> objection = selection.objection();
+        if (objection.isPresent()) {
+            return DeadLetterPages.refusal(backend, visit, title, objection.get());
+        }
         DomContent back = LetterSelection.backToList(
                 LetterButtons.origin(visit.request()).orElse(selection.query().listAddress()));
         if (letters.isEmpty()) {

@@ -7,11 +7,11 @@ import static j2html.TagCreator.text;
 
 import io.tailrace.console.data.Backend;
 import io.tailrace.console.data.Snapshot;
-import io.tailrace.console.web.BadRequestException;
 import io.tailrace.console.web.TimeFields;
 import io.tailrace.console.web.Ui;
 import io.tailrace.console.web.Visit;
 import io.tailrace.contract.Deadline;
+import io.tailrace.operations.TypedText;
 import io.tailrace.operations.deadletter.DeadLetter;
 import io.tailrace.operations.deadletter.DeadLetterCatalog;
 import io.tailrace.operations.deadletter.DeadLetterCatalog.Group;
@@ -24,6 +24,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
@@ -38,20 +39,40 @@ record LetterSelection(
 
     /** For an action, which takes a key or tenant exactly. */
     static LetterSelection read(Backend backend, Visit visit, TimeFields times) {
-        LetterSelection selection = read(backend, visit, times, UnaryOperator.identity());
-        Optional<String> objection = selection.filter.objection();
-        if (objection.isPresent()
-                && selection.query.ticks().isEmpty()
-                && selection.isComplete
-                && selection.letters().isEmpty()) {
-            throw new BadRequestException(objection.get());
-        }
-        return selection;
+        return read(backend, visit, times, UnaryOperator.identity());
     }
 
-    /** For a list, which also finds a key or tenant without its outer blanks. */
+    /**
+     * For a list, which also finds a key or tenant without its outer blanks. The result has the stored spelling, so that
+     * the list's actions select what it shows.
+     */
     static LetterSelection search(Backend backend, Visit visit, TimeFields times) {
-        return read(backend, visit, times, DeadLetterFilter::asSearch);
+        return read(backend, visit, times, DeadLetterFilter::asSearch)
+                .withStored("tenant", DeadLetter::tenant)
+                .withStored("key", DeadLetter::orderingKey)
+                .exact();
+    }
+
+    private LetterSelection withStored(String name, Function<DeadLetter, Optional<String>> field) {
+        Optional<String> typed =
+                query.get(name).filter(text -> TypedText.spellings(text).size() > 1);
+        if (typed.isEmpty()) {
+            return this;
+        }
+        LetterQuery stored = query.with(
+                name,
+                TypedText.stored(typed.get(), letters().stream().flatMap(letter -> field.apply(letter).stream())));
+        return new LetterSelection(stored, stored.filter(filter.failed()).asSearch(), catalogs, isComplete);
+    }
+
+    private LetterSelection exact() {
+        return new LetterSelection(query, query.filter(filter.failed()), catalogs, isComplete);
+    }
+
+    /** Returns why an action is refused, if nothing has the name, key or tenant as it was typed. */
+    Optional<String> objection() {
+        return filter.objection()
+                .filter(_ -> query.ticks().isEmpty() && isComplete && letters().isEmpty());
     }
 
     private static LetterSelection read(

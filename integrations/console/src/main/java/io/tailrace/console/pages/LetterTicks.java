@@ -1,6 +1,7 @@
 package io.tailrace.console.pages;
 
 import static j2html.TagCreator.button;
+import static j2html.TagCreator.each;
 import static j2html.TagCreator.form;
 import static j2html.TagCreator.input;
 import static j2html.TagCreator.label;
@@ -78,10 +79,12 @@ record LetterTicks(Set<String> digests) {
         String key = letter.orderingKey().map(", "::concat).orElse("");
         String description =
                 "Select %s%s, row %s in %s".formatted(letter.name(), key, letter.rowId(), letter.channel());
-        return label(input().withType("checkbox")
-                .withName(CHECKBOX + digest(letter))
-                .attr("form", FORM)
-                .attr("aria-label", SafeText.whole(description)));
+        return each(
+                label(input().withType("checkbox")
+                        .withName(CHECKBOX + digest(letter))
+                        .attr("form", FORM)
+                        .attr("aria-label", SafeText.whole(description))),
+                Ui.linkToActions(FORM));
     }
 
     /** The form of the checkboxes. It repeats the list's filter, to which the operator returns afterwards. */

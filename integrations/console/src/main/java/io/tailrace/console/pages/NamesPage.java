@@ -19,12 +19,14 @@ import io.tailrace.console.web.Routes;
 import io.tailrace.console.web.Ui;
 import io.tailrace.console.web.Ui.Tone;
 import io.tailrace.console.web.Visit;
+import io.tailrace.contract.SafeText;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.name.NamePattern;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.BreakerScope;
 import io.tailrace.contract.record.PauseKind;
 import io.tailrace.operations.OperatorLog;
+import io.tailrace.operations.TypedText;
 import io.tailrace.operations.progress.KafkaProgress;
 import io.tailrace.operations.work.KnownChannels;
 import io.tailrace.operations.work.LimitView;
@@ -33,8 +35,10 @@ import io.tailrace.operations.work.PauseAdmin.Pause;
 import io.tailrace.operations.work.PauseRequests;
 import io.tailrace.operations.work.PauseRequests.Outcome;
 import j2html.tags.DomContent;
+import j2html.tags.specialized.ATag;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -48,6 +52,9 @@ import java.util.Set;
  * with actions to pause and resume them. It also lists the limits.
  */
 public final class NamesPage {
+
+    /** A circuit breaker can pause a name for thousands of tenants. */
+    private static final int MAX_MARKS = 3;
 
     private final Backend backend;
 
@@ -85,11 +92,19 @@ public final class NamesPage {
         }
 
         DomContent badge() {
-            return Ui.badge(
-                    tone(),
-                    pause.kind() == PauseKind.MISSING
-                            ? "no handler"
-                            : pause.kind().text());
+            return Ui.badge(tone(), word());
+        }
+
+        /** For a place that does not name the pause's tenant otherwise. */
+        DomContent badgeWithTenant() {
+            String tenant = scope().tenant();
+            return tenant == null ? badge() : Ui.badge(tone(), word() + " for " + SafeText.of(tenant));
+        }
+
+        private String word() {
+            return pause.kind() == PauseKind.MISSING
+                    ? "no handler"
+                    : pause.kind().text();
         }
 
         String meaning() {
@@ -119,16 +134,26 @@ public final class NamesPage {
 
     /** A badge for each pause that holds commands of this name, and of the tenant if one is given. */
     static DomContent marks(List<PausedName> pauses, String commandName, Optional<String> tenant) {
-        return each(pauses.stream()
+        List<PausedName> holding = pauses.stream()
                 .filter(paused -> paused.channel().equals(Topics.COMMANDS))
                 .filter(paused -> new NamePattern(paused.scope().name()).matches(commandName))
                 .filter(paused -> tenant.isEmpty()
                         || paused.scope().tenant() == null
-                        || tenant.get().equals(paused.scope().tenant()))
-                .map(paused -> a(paused.badge())
-                        .withHref("./names")
-                        .withTitle(paused.meaning())
-                        .withClass("pause-mark")));
+                        || TypedText.spellings(tenant.get())
+                                .contains(paused.scope().tenant()))
+                .sorted(Comparator.comparing(paused -> paused.scope().tenant() != null))
+                .toList();
+        return each(
+                each(holding.stream()
+                        .limit(MAX_MARKS)
+                        .map(paused -> mark(paused.badgeWithTenant()).withTitle(paused.meaning()))),
+                Ui.when(
+                        holding.size() > MAX_MARKS,
+                        mark(text("and " + Ui.number(holding.size() - MAX_MARKS) + " more"))));
+    }
+
+    private static ATag mark(DomContent content) {
+        return a(content).withHref("./names").withClass("pause-mark");
     }
 
     /** The database adds the subscriptions that the console has not learnt from Kafka. */
@@ -143,8 +168,15 @@ public final class NamesPage {
     }
 
     private DomContent section(Visit visit, SourceChoice source) {
+        // A refused pause comes back with what was typed.
+        Request typed = visit.request().parameter("source").stream()
+                        .allMatch(source.config().name()::equals)
+                ? visit.request()
+                : visit.request().at("names", Map.of());
         DomContent channels = select().withName("channel")
-                .with(channels(visit, source.config()).stream().map(channel -> option(channel)));
+                .with(channels(visit, source.config()).stream()
+                        .map(channel -> option(channel)
+                                .withCondSelected(typed.parameter("channel").equals(Optional.of(channel)))));
         DomContent pause = visit.action(
                 "name-pause",
                 "Pause",
@@ -152,9 +184,12 @@ public final class NamesPage {
                 label(span("Channel"), channels),
                 label(
                         span("Name (* for any text)"),
-                        input().withName("name").attr("autocapitalize", "off").isRequired()),
-                Ui.field(visit.request(), "Only for the tenant", "tenant"),
-                Ui.field(visit.request(), "Why", "why"));
+                        input().withName("name")
+                                .withValue(typed.parameter("name").orElse(""))
+                                .attr("autocapitalize", "off")
+                                .isRequired()),
+                Ui.field(typed, "Only for the tenant", "tenant"),
+                Ui.field(typed, "Why", "why"));
         return div(
                 source.heading(),
                 visit.show(
@@ -236,13 +271,24 @@ public final class NamesPage {
 
     private Routes.ActionResult pause(Request request) {
         PauseRequests requests = requests(request);
-        PauseRequests.Checked checked = requests.check(List.of(typedName(request)));
+        String typed = typedName(request);
+        PauseRequests.Checked checked;
+        try {
+            checked = requests.check(List.of(typed));
+        } catch (IllegalArgumentException refusal) {
+            return Routes.ActionResult.refused(
+                    refusal, request, "names", Set.of("source", "channel", "name", "tenant", "why"));
+        }
         String name = checked.names().get(0);
         Outcome outcome =
                 requests.pause(name, request.user(), request.parameter("why").orElse(""));
         List<String> notes = new ArrayList<>(checked.warnings());
+        Optional<String> doubt = requests.doubt(name);
+        doubt.ifPresent(notes::add);
         requests.runningVersions(name).ifPresent(notes::add);
-        return report(request, outcome, true, notes);
+        Routes.ActionResult result = report(request, outcome, true, notes);
+        // A pause that may hold nothing must not look like a success.
+        return doubt.isEmpty() ? result : new Routes.ActionResult(result.address(), result.notice(), false);
     }
 
     private Routes.ActionResult resume(Request request) {

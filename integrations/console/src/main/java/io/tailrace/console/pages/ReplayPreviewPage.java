@@ -33,6 +33,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Collectors;
 
 /** The console page that says what a replay would do in each channel, and has the form that starts it. */
@@ -51,6 +52,10 @@ record ReplayPreviewPage(Backend backend, ReplayJobs jobs) {
         Instant now = backend.clock().instant();
         TimeFields times = new TimeFields(request, now);
         LetterSelection selection = LetterSelection.read(backend, visit, times);
+        Optional<String> objection = selection.objection();
+        if (objection.isPresent()) {
+            return DeadLetterPages.refusal(backend, visit, TITLE, objection.get());
+        }
         boolean isTicked = query.ticks().isPresent();
         DomContent back = when(isTicked, LetterSelection.backToList(query.listAddress()));
         if (isTicked && selection.letters().isEmpty()) {

@@ -44,6 +44,11 @@ public record Request(
         return values;
     }
 
+    /** Returns the same user's request for another page, whose forms can then be drawn. */
+    public Request at(String otherPath, Map<String, String> otherParameters) {
+        return new Request(method, otherPath, otherParameters, headers, user, formFields);
+    }
+
     /** Returns empty for a parameter that is absent or empty. */
     public Optional<String> parameter(String name) {
         return Optional.ofNullable(parameters.get(name)).filter(value -> !value.isEmpty());

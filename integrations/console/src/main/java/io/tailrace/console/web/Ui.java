@@ -27,6 +27,7 @@ import io.tailrace.operations.TimeText;
 import j2html.TagCreator;
 import j2html.tags.DomContent;
 import j2html.tags.Tag;
+import j2html.tags.specialized.ATag;
 import j2html.tags.specialized.TrTag;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
@@ -53,6 +54,9 @@ public final class Ui {
 
     private static final int MAX_KEY_LENGTH = 40;
     private static final int TOPIC_DIGITS = 16;
+
+    /** The keyboard can pass this many rows of a table without a shortcut. */
+    private static final int FEW_ROWS = 3;
 
     /** A table has room for a key and a tenant of this length on one line. */
     private static final int SHORT_KEY_LENGTH = 20;
@@ -164,10 +168,25 @@ public final class Ui {
         if (rows.isEmpty()) {
             return empty(whenEmpty);
         }
-        return TagCreator.table(
+        DomContent table = TagCreator.table(
                 thead(tr(th(firstHeading).attr("scope", "col"))
                         .with(columns.stream().skip(1).map(column -> th(column).attr("scope", "col")))),
                 tbody().with(rows.stream().map(row -> item(identity.apply(row), row(columns, cells.apply(row))))));
+        // A page can have several tables with the same columns.
+        String end = "after-"
+                + Sha256.hex(columns + " " + identity.apply(rows.iterator().next()))
+                        .substring(0, TOPIC_DIGITS);
+        return rows.size() > FEW_ROWS ? each(jump("Skip the rows", end), table, span().withId(end)) : table;
+    }
+
+    /** Leads the keyboard from a ticked row to the form with the actions for the ticked rows. */
+    public static DomContent linkToActions(String formId) {
+        return jump("Go to the actions", formId).withClasses("jump", "to-actions");
+    }
+
+    /** A link within the page, which is visible only while it has the focus. */
+    private static ATag jump(String caption, String id) {
+        return a().attr("aria-label", caption).withHref("#" + id).withClass("jump");
     }
 
     private static TrTag row(List<String> columns, List<DomContent> cells) {

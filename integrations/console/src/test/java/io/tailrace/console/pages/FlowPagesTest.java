@@ -66,8 +66,10 @@ class FlowPagesTest {
 
                 String command = "source=west&name=<b>&id=" + ID;
                 assertThat(send(console, "POST", "command-reschedule", command + "&at=soon")
-                                .status())
-                        .isEqualTo(400);
+                                .headers()
+                                .get("Location"))
+                        .startsWith("./command?at=soon&id=" + ID)
+                        .endsWith("&source=west");
                 send(console, "POST", "command-reschedule", command + "&at=2999-01-01T09:00");
                 shows(console, "commands", command, "2999-01-01 09:00:00 UTC", "Run now", "--source west");
                 send(console, "POST", "command-run-now", command);
