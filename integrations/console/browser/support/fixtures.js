@@ -18,7 +18,9 @@ export const test = base.extend({
       context.on('console', (message) => {
         // Tests check the status of a page themselves, but not that of its files.
         const isPageStatus = message.text().startsWith('Failed to load resource') && !/\.\w+$/.test(new URL(message.location().url).pathname);
-        if (message.type() === 'error' && !isPageStatus) problems.push(message.text());
+        // A browser that has lost its login still asks for the tab's icon.
+        const isRefusedIcon = message.text().includes('status of 403') && /\/(icon\.svg|favicon\.ico)$/.test(message.location().url);
+        if (message.type() === 'error' && !isPageStatus && !isRefusedIcon) problems.push(message.text());
       });
       if (options.baseURL) await context.request.get(options.baseURL, {maxRedirects: 0});
       return context.newPage();

@@ -16,6 +16,7 @@ test('two of five dead letters are selected by keyboard, and exactly those are d
   }
   await expect(selectAll(page)).toBeChecked({indeterminate: true});
   await selectAll(page).press('Shift+Tab');
+  await link(page, 'Skip the rows').press('Shift+Tab');
   await expect(button(page, 'Discard selected…')).toBeFocused();
   await page.keyboard.press('Enter');
 
