@@ -14,6 +14,7 @@ import java.time.ZonedDateTime;
 import java.time.format.DateTimeFormatter;
 import java.time.format.DateTimeFormatterBuilder;
 import java.time.format.ResolverStyle;
+import java.time.temporal.ChronoField;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -65,7 +66,7 @@ public final class TimeText {
 
     /** Like {@link #format}, with the milliseconds if there are any. */
     public static String formatExactly(Instant instant, ZoneId zone) {
-        return (instant.getNano() < 1_000_000 ? SHOWN : SHOWN_EXACTLY).format(instant.atZone(zone));
+        return (instant.get(ChronoField.MILLI_OF_SECOND) == 0 ? SHOWN : SHOWN_EXACTLY).format(instant.atZone(zone));
     }
 
     /**
