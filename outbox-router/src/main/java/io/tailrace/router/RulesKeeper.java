@@ -90,6 +90,10 @@ final class RulesKeeper {
     }
 
     private final TailraceConfig config;
+
+    /** Read once, because a running router must outlast a time in which it cannot open a file. */
+    private final String id;
+
     private final RecordedRules recorded;
     private final Clock clock;
     private final BooleanSupplier hasFailed;
@@ -114,7 +118,7 @@ final class RulesKeeper {
 
     /**
      * @param hasFailed whether the router has ended, as when a successor with its instance id has fenced it
-     * @throws StartRefused if the routes are invalid
+     * @throws StartRefused if the routes are invalid, or the router's id cannot be read
      */
     RulesKeeper(TailraceConfig config, Clock clock, BooleanSupplier hasFailed) {
         this.hasFailed = hasFailed;
@@ -125,6 +129,7 @@ final class RulesKeeper {
         this.lastRecord = inEffect;
         this.stated = new Stated(inEffect, new CountDownLatch(1));
         this.routes = new ReloadableRoutes(compile(inEffect));
+        this.id = RouterGroupMembership.instanceIdPrefix(config);
     }
 
     /** The routes in effect. Nothing may use them before {@link #start}. */
@@ -142,16 +147,10 @@ final class RulesKeeper {
     BackgroundLoop start(Consumer<RouterRules> onChange, TopologySwitch topology) {
         step(onChange, topology, true);
         BackgroundLoop started = BackgroundLoop.paced(
-                "tailrace-router-rules", OVERRULED_INTERVAL, () -> step(onChange, topology, false), e -> {
-                    if (e instanceof StartRefused refused) {
-                        topology.fail(refused);
-                    } else {
-                        LOG.warn(
+                "tailrace-router-rules", OVERRULED_INTERVAL, () -> laterStep(onChange, topology), e -> LOG.warn(
                                 "Cannot compare the routers' rules, keeping the current ones: {}{}",
                                 e,
-                                KafkaErrors.advice(e));
-                    }
-                });
+                                KafkaErrors.advice(e)));
         loop = started;
         return started.startAfter(OVERRULED_INTERVAL);
     }
@@ -198,9 +197,8 @@ final class RulesKeeper {
         Thread writer = Daemons.start("tailrace-router-withdraw", () -> {
             try {
                 synchronized (this) {
-                    String id = RouterGroupMembership.instanceIdPrefix(config);
                     // The entry may be that of a successor with the same id.
-                    if (isDescribed(id, stated.rules(), recorded.read())) {
+                    if (isDescribed(stated.rules(), recorded.read())) {
                         recorded.writeFile(id, stated.rules(), clock.instant().minus(Duration.ofHours(1)));
                     }
                 }
@@ -214,6 +212,15 @@ final class RulesKeeper {
             Thread.currentThread().interrupt();
         }
         writer.interrupt();
+    }
+
+    private Duration laterStep(Consumer<RouterRules> onChange, TopologySwitch topology) {
+        try {
+            return step(onChange, topology, false);
+        } catch (StartRefused refused) {
+            topology.onRefused(refused);
+            return INTERVAL;
+        }
     }
 
     private synchronized Duration step(Consumer<RouterRules> onChange, TopologySwitch topology, boolean isFirst) {
@@ -243,17 +250,16 @@ final class RulesKeeper {
 
     /** @param isFresh whether the router has just started or reloaded with these rules */
     private void settle(RouterRules own, boolean isFresh) {
-        String id = RouterGroupMembership.instanceIdPrefix(config);
         if (describedAt == null) {
             digestOfLastRun =
                     Optional.ofNullable(recorded.read().files().get(id)).map(RouterFile::digest);
         }
         if (isFresh) {
-            describe(id, own);
+            describe(own);
         }
         Entries entries = recorded.read();
-        if (!isDescribed(id, own, entries)) {
-            describe(id, own);
+        if (!isDescribed(own, entries)) {
+            describe(own);
         }
         if (entries.current().isEmpty()) {
             // If the topic was lost, an outdated file must not win by being the first.
@@ -268,7 +274,7 @@ final class RulesKeeper {
         Support support = Support.MEMBER;
         if (!own.digest().equals(current.digest())) {
             Set<String> members = RouterGroupMembership.routers(config);
-            support = supportOf(current, entries, members, id);
+            support = supportOf(current, entries, members);
             boolean isAbandoned =
                     countAbsence(support != Support.MEMBER && current.digest().equals(lastRecord.digest()))
                             && (role == Role.STANDBY || members.contains(id));
@@ -277,7 +283,7 @@ final class RulesKeeper {
             boolean isDeployed =
                     isFresh && (own.isNewAfter(current, entries.known()) || (isChanged && support == Support.NONE));
             if (!isOtherService(own, current) && (isDeployed || isAbandoned)) {
-                describe(id, own);
+                describe(own);
                 recorded.write(own.withSourcesOf(current));
                 current = recorded.read().current().orElse(own);
                 support = Support.JOINING;
@@ -292,14 +298,14 @@ final class RulesKeeper {
         follow(current, own, support);
     }
 
-    private static boolean isDescribed(String id, RouterRules own, Entries entries) {
+    private boolean isDescribed(RouterRules own, Entries entries) {
         return Optional.ofNullable(entries.files().get(id))
                 .map(RouterFile::digest)
                 .equals(Optional.of(own.digest()));
     }
 
-    /** @param id its entry may be that of another process, which was refused for having the same id */
-    private Support supportOf(RouterRules current, Entries entries, Set<String> members, String id) {
+    /** The entry with this router's id may be that of another process, which was refused for having the same id. */
+    private Support supportOf(RouterRules current, Entries entries, Set<String> members) {
         Map<String, RouterFile> confirming = new HashMap<>(entries.files());
         confirming.remove(id);
         confirming.values().removeIf(file -> !file.digest().equals(current.digest()));
@@ -394,7 +400,7 @@ final class RulesKeeper {
         }
     }
 
-    private void describe(String id, RouterRules own) {
+    private void describe(RouterRules own) {
         Instant now = clock.instant();
         describedAt = now;
         recorded.writeFile(id, own, now);

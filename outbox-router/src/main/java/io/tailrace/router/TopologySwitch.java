@@ -2,6 +2,7 @@ package io.tailrace.router;
 
 import io.tailrace.contract.Health.State;
 import io.tailrace.contract.StartRefused;
+import io.tailrace.router.streams.RouterStateDirectory;
 import io.tailrace.router.streams.RunningTopology;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -49,10 +50,13 @@ final class TopologySwitch implements AutoCloseable {
         state.transitionTo(State.STANDBY, reason);
     }
 
-    /** Ends a router whose later start was refused. */
-    void fail(StartRefused refused) {
-        close();
-        state.transitionTo(State.FAILED, String.valueOf(refused.getMessage()));
+    /** Ends a running router whose later start was refused, unless it only could not use its files this time. */
+    void onRefused(StartRefused refused) {
+        boolean mayPass = RouterStateDirectory.mayPass(refused);
+        if (!mayPass) {
+            close();
+        }
+        state.transitionTo(mayPass ? State.WAITING : State.FAILED, String.valueOf(refused.getMessage()));
     }
 
     @Override

@@ -23,6 +23,10 @@ public final class StartRefused extends RuntimeException {
         super(problem);
     }
 
+    public StartRefused(String problem, Throwable cause) {
+        super(problem, cause);
+    }
+
     /** Reports several problems, one per line. */
     public StartRefused(List<String> problems) {
         super(String.join(System.lineSeparator(), problems));

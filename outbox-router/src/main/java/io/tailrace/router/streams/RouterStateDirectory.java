@@ -89,7 +89,14 @@ public final class RouterStateDirectory {
     private static StartRefused unwritable(Path directory, Exception error) {
         return new StartRefused(
                 "router.state-directory %s cannot be written: %s. Grant this process write access, or choose another directory"
-                        .formatted(directory.toAbsolutePath(), error));
+                        .formatted(directory.toAbsolutePath(), error),
+                error);
+    }
+
+    /** Whether a file could not be used, as on a full disk or without a free file descriptor. */
+    public static boolean mayPass(StartRefused refused) {
+        return FailureKinds.hasCause(refused, IOException.class)
+                || FailureKinds.hasCause(refused, ProcessorStateException.class);
     }
 
     /** Returns a {@link StartRefused} if Kafka Streams could not open the directory; otherwise the given error. */
@@ -188,7 +195,8 @@ public final class RouterStateDirectory {
                                     FailureKinds.causes(error)
                                             .reduce((outer, inner) -> inner)
                                             .orElse(error),
-                                    libraryDirectory()));
+                                    libraryDirectory()),
+                    error);
         }
     }
 

@@ -73,6 +73,8 @@ public final class RunningTopology implements AutoCloseable {
             RouterOffsetInitializer offsetInitializer,
             Runnable startupCheck,
             BiConsumer<State, String> healthListener) {
+        // After a standby, this router's own threads may still hold the directory.
+        StoppingRouters.requireNone(config);
         this.config = config;
         this.healthListener = healthListener;
         this.saveOffsets = () -> CheckpointWriter.saveAtShutdown(

@@ -71,7 +71,7 @@ public final class RouterTopology {
             }
             return dependencies.clock().millis();
         };
-        return new Topology()
+        return new AnyReplyTopology(SUBSCRIPTIONS)
                 .addSource(
                         (AutoOffsetReset) null,
                         SOURCE,

@@ -18,6 +18,7 @@ import org.apache.kafka.common.errors.FencedInstanceIdException;
 import org.apache.kafka.streams.errors.StreamsUncaughtExceptionHandler;
 import org.apache.kafka.streams.errors.StreamsUncaughtExceptionHandler.StreamThreadExceptionResponse;
 import org.jspecify.annotations.Nullable;
+import org.rocksdb.RocksDBException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -172,8 +173,8 @@ public final class StreamThreadFailureHandler implements StreamsUncaughtExceptio
     }
 
     /**
-     * Returns a message if a new thread cannot help: the instance is fenced, a startup check fails or a library cannot
-     * be loaded.
+     * Returns a message if a new thread cannot help: the instance is fenced, a store stays locked, a startup check fails
+     * or a library cannot be loaded. No number of failures is fatal, because an outage or a full disk can last.
      */
     private static Optional<String> fatalReason(Throwable error) {
         // Joining again would fence the other router in turn.
@@ -181,12 +182,25 @@ public final class StreamThreadFailureHandler implements StreamsUncaughtExceptio
             return Optional.of("another router has joined with the same router.instance-id and has replaced this one."
                     + " Give each router its own router.instance-id; the default is $HOSTNAME");
         }
+        if (FailureKinds.causes(error).anyMatch(StreamThreadFailureHandler::isLeakedLock)) {
+            return Optional.of(
+                    "a failed thread has left a store of the router open and locked; restart the process. " + describe(error));
+        }
         return FailureKinds.causes(error)
                 .filter(cause -> cause instanceof StartRefused || cause instanceof LinkageError)
                 .findFirst()
                 .map(cause -> cause instanceof StartRefused
                         ? String.valueOf(cause.getMessage())
                         : "a library cannot be loaded; fix the cause and restart the process: " + cause);
+    }
+
+    /**
+     * A thread opens a store only while it holds Kafka Streams' lock on the task's directory. So no task owns a store
+     * that is still open then, and nothing will close it. RocksDB has no error code for this.
+     */
+    private static boolean isLeakedLock(Throwable cause) {
+        return cause instanceof RocksDBException
+                && String.valueOf(cause.getMessage()).contains("lock hold by current process");
     }
 
     /** Uses the root cause, whose message is the most specific. */
