@@ -477,6 +477,22 @@ tests:
               runbook: runbooks/TailraceKeysStopped.md
       - {alertname: TailraceKeysStopped, eval_time: 12m}
 
+  - name: waiting rows grow on two routers
+    interval: 1m
+    input_series:
+      - {series: 'tailrace_router_waiting_bytes{instance="a"}', values: 1.5e9x15 0x4}
+      - {series: 'tailrace_router_waiting_bytes{instance="b"}', values: 0x6 1.5e9x13}
+    alert_rule_test:
+      - {alertname: TailraceWaitingRowsLarge, eval_time: 11m}
+      - alertname: TailraceWaitingRowsLarge
+        eval_time: 13m
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations:
+              summary: Over 2 GiB of rows wait on the routers' disks.
+              runbook: runbooks/TailraceWaitingRowsLarge.md
+      - {alertname: TailraceWaitingRowsLarge, eval_time: 17m}
+
   - name: a key stays blocked
     interval: 1m
     input_series:

@@ -190,6 +190,14 @@ groups:
         annotations:
           summary: A key has been blocked for an hour.
           runbook: runbooks/TailraceKeyBlocked.md
+      - alert: TailraceWaitingRowsLarge
+        # Each of two routers holds all waiting rows. This is a fifth of the volume in deploy/kubernetes/router.yaml.
+        expr: sum by (namespace) (tailrace_router_waiting_bytes) > 2 * 1024^3
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: Over 2 GiB of rows wait on the routers' disks.
+          runbook: runbooks/TailraceWaitingRowsLarge.md
       - alert: TailraceCommandsLate
         expr: histogram_quantile(0.99, sum by (namespace, le) (rate(tailrace_router_lateness_seconds_bucket[5m]))) > 1
         for: 5m

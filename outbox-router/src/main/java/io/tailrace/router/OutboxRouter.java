@@ -40,7 +40,6 @@ import io.tailrace.router.destination.IntakeGate;
 import io.tailrace.router.destination.SchemaMonitor;
 import io.tailrace.router.flow.RouterContext;
 import io.tailrace.router.flow.RowPolicies;
-import io.tailrace.router.lane.LaneLimits;
 import io.tailrace.router.metrics.BacklogMetrics;
 import io.tailrace.router.metrics.RouterMetrics;
 import io.tailrace.router.routing.RoutingDecider;
@@ -90,7 +89,6 @@ public final class OutboxRouter implements Part {
     private final BacklogMetrics pending;
     private final HangingTransactionMonitor hanging;
     private final Clock clock;
-    private final LaneLimits limits;
     private final RouterState state = new RouterState();
     private final StopSignal closing = new StopSignal();
 
@@ -111,12 +109,6 @@ public final class OutboxRouter implements Part {
 
     /** Creates a router. It opens no connections before {@link #start}. */
     public OutboxRouter(TailraceConfig config, MeterRegistry registry, Clock clock) {
-        this(config, registry, clock, LaneLimits.DEFAULT);
-    }
-
-    /** For tests: the lane limits are deliberately not configurable. */
-    OutboxRouter(TailraceConfig config, MeterRegistry registry, Clock clock, LaneLimits limits) {
-        this.limits = limits;
         this.config = config;
         this.hanging = new HangingTransactionMonitor(config);
         this.topics = config.topicNames();
@@ -313,7 +305,7 @@ public final class OutboxRouter implements Part {
                 .reduce((one, other) -> one + "; " + other);
         RoutingDecider decider =
                 new RoutingDecider(rules.routes(), destinations, schemas.contractCheck(), Subscribers.of(config));
-        RowPolicies policies = RowPolicies.of(config, limits);
+        RowPolicies policies = RowPolicies.of(config);
         RouterContext context = new RouterContext(
                 topics, config.subscriptionNames(), decider, policies, metrics, clock, channels::canDispatch);
         stuckRow = context.watch()::problem;

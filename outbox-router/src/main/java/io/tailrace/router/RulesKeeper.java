@@ -147,10 +147,11 @@ final class RulesKeeper {
     BackgroundLoop start(Consumer<RouterRules> onChange, TopologySwitch topology) {
         step(onChange, topology, true);
         BackgroundLoop started = BackgroundLoop.paced(
-                "tailrace-router-rules", OVERRULED_INTERVAL, () -> laterStep(onChange, topology), e -> LOG.warn(
-                                "Cannot compare the routers' rules, keeping the current ones: {}{}",
-                                e,
-                                KafkaErrors.advice(e)));
+                "tailrace-router-rules",
+                OVERRULED_INTERVAL,
+                () -> laterStep(onChange, topology),
+                e -> LOG.warn(
+                        "Cannot compare the routers' rules, keeping the current ones: {}{}", e, KafkaErrors.advice(e)));
         loop = started;
         return started.startAfter(OVERRULED_INTERVAL);
     }

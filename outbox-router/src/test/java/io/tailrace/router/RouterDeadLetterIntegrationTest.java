@@ -4,8 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import io.tailrace.contract.retry.RetryPolicy;
-import io.tailrace.router.lane.LaneLimits;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import io.tailrace.testkit.TopicReader;
@@ -24,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests dead letters caused by lane overflow and by router bugs, on a real broker. */
+/** Tests dead letters caused by router bugs, on a real broker. */
 @RealParts
 class RouterDeadLetterIntegrationTest {
 
@@ -34,32 +32,22 @@ class RouterDeadLetterIntegrationTest {
     Path state;
 
     @Test
-    void laneOverflowAndTimerErrorEachDeadLetterOneRow(Stack stack) {
+    void timerErrorDeadLettersOneRow(Stack stack) {
         String ns = stack.namespace();
         FailingClock clock = new FailingClock();
-        RetryPolicy slow = new RetryPolicy(TIMEOUT.multipliedBy(2), TIMEOUT.multipliedBy(2), 2);
         OutboxRouter router = new OutboxRouter(
-                TestRouters.config(ns, stack.bootstrapServers(), state, slow, true),
+                TestRouters.config(ns, stack.bootstrapServers(), state, TestRouters.RETRY, true),
                 new SimpleMeterRegistry(),
-                clock,
-                new LaneLimits(4, 1 << 20, 10));
+                clock);
         router.start();
         try (router;
                 RouterInputWriter raw = new RouterInputWriter(stack.bootstrapServers(), ns)) {
             await().atMost(TIMEOUT).until(() -> router.health().isReady());
             List<CommitHistory.Row> rows = new ArrayList<>();
-            raw.inTransaction(() -> writeBlockedRows(raw, "blamed", "long", 6, rows));
-            assertDeadLetter(awaitCount(stack, 1, ns + ".events.dlq").get(0), "blamed", "lane-overflow", "lane");
-            awaitCount(stack, 6, ns + ".events.sales");
-
-            router.reload(TestRouters.config(ns, stack.bootstrapServers(), state, TestRouters.RETRY, true)
-                    .router());
             clock.bug = new IllegalStateException("a bug");
             raw.inTransaction(() -> writeBlockedRows(raw, "unlucky", "timed", 2, rows));
-            ConsumerRecord<byte[], byte[]> deadLetter = awaitCount(stack, 2, ns + ".events.dlq").stream()
-                    .filter(record -> id(record).equals("unlucky"))
-                    .findFirst()
-                    .orElseThrow();
+            ConsumerRecord<byte[], byte[]> deadLetter =
+                    awaitCount(stack, 1, ns + ".events.dlq").getFirst();
             assertDeadLetter(deadLetter, "unlucky", "timer-error", "timer");
             assertThat(TopicReader.header(deadLetter, "tailrace-error-message")).contains("a bug");
             List<ConsumerRecord<byte[], byte[]>> routed = awaitCount(stack, rows.size(), ns + ".events.sales");

@@ -72,7 +72,8 @@ class StateDirectoryFaultsTest {
         try (OutboxRouter first = start(config)) {
             await().atMost(TIMEOUT).until(() -> first.health().isReady());
         }
-        recorded.write(new RouterRules(own.routes(), own.retry(), "0".repeat(own.contracts().length()), own.sources()));
+        recorded.write(new RouterRules(
+                own.routes(), own.retry(), "0".repeat(own.contracts().length()), own.sources()));
         try (OutboxRouter router = start(config)) {
             assertThat(router.health().state()).isEqualTo(State.STANDBY);
             Path away = Files.move(state(), disk.resolve("away"));

@@ -120,16 +120,12 @@ public record Channel(
                 .putIfPresent(HeaderName.CE_PARTITIONKEY, row.orderingKey())
                 .putIfPresent(HeaderName.CE_CAUSATIONID, row.origin().causationId())
                 .build();
-        return row.orderingKey() != null && stopsKey(row.name(), headers);
-    }
-
-    /** The same for a row with a key, of which only a record is at hand. */
-    boolean stopsKey(String name, Headers headers) {
-        return config.onDeadLetterOf(name)
-                .stopsKey(
-                        handlers.isCommands()
-                                ? KeyPurpose.commandAsksForOrder(headers)
-                                : KeyPurpose.eventAsksForOrder(headers));
+        return row.orderingKey() != null
+                && config.onDeadLetterOf(row.name())
+                        .stopsKey(
+                                handlers.isCommands()
+                                        ? KeyPurpose.commandAsksForOrder(headers)
+                                        : KeyPurpose.eventAsksForOrder(headers));
     }
 
     /** The router writes the dead letter. A reply that was built from its row has no paths for that yet. */

@@ -1,7 +1,6 @@
 package io.tailrace.executor.run;
 
 import io.tailrace.contract.record.Place;
-import io.tailrace.contract.record.RecordKind;
 import io.tailrace.executor.claim.Claim;
 import io.tailrace.executor.claim.ClaimRequest;
 import io.tailrace.executor.claim.ClaimedRow;
@@ -251,7 +250,7 @@ final class RowStamper {
             connection.rollback();
             reply(turn, record.isFromLane() ? ExecutorReply.rescheduled(record) : null);
         } else {
-            ExecutorReply reply = withKeyPolicy(ExecutorReply.fromStoredState(record, claim), row.name());
+            ExecutorReply reply = ExecutorReply.fromStoredState(record, claim);
             commitWaiting(connection, turn, claim, claim.place(), reply);
         }
     }
@@ -298,8 +297,7 @@ final class RowStamper {
             DueRecord record = task.record();
             Stamp stamp = stamps.get(record.row().id());
             if (stamp != null) {
-                repliesByTask.put(
-                        task, withKeyPolicy(ExecutorReply.blocked(record, null, stamp, blocker), record.name()));
+                repliesByTask.put(task, ExecutorReply.blocked(record, null, stamp, blocker));
             }
         }
         return repliesByTask;
@@ -321,13 +319,6 @@ final class RowStamper {
         Report report = new Report(reply, OptionalLong.of(System.nanoTime()), false);
         connection.rollback();
         turn.finish(turn.head(), report);
-    }
-
-    /** When a lane overflows, the router must know whether a blocked row's dead letter would stop the key. */
-    private ExecutorReply withKeyPolicy(ExecutorReply reply, String name) {
-        return reply.kind() == RecordKind.BEHIND && context.channel().stopsKey(name, reply.headers())
-                ? reply.withStopsKey()
-                : reply;
     }
 
     /** The router awaits a reply only for a row that it dispatched from a lane. */

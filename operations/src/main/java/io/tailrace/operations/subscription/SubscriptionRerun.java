@@ -32,7 +32,7 @@ import java.util.regex.Pattern;
  *
  * <p>After a crash before the last step, a repeated call or upkeep sends the events. Thread-safe.
  *
- * <p>Resetting consumer offsets instead would require stopped executors and overflow the lanes. A round number
+ * <p>Resetting consumer offsets instead would require stopped executors and flood the lanes. A round number
  * identifies the rerun, because a relative time window moves between calls. Events without an inbox row are skipped, to
  * respect {@code from: latest}.
  */

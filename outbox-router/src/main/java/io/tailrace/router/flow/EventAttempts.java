@@ -69,11 +69,6 @@ final class EventAttempts extends LaneFlow {
         return enqueueIfUnfinished(row, attempt(lane, row, event));
     }
 
-    /** Gives up an event for which its lane has no room. */
-    Plan rejectOverflow(LaneKey lane, LaneRow row) {
-        return enqueueIfUnfinished(row, reject(lane, row, Reason.LANE_OVERFLOW, OVERFLOW, FailureStage.LANE));
-    }
-
     /** Puts an unfinished row on its lane. Behind other rows it has no timer of its own. */
     private Plan enqueueIfUnfinished(LaneRow row, Attempt attempt) {
         LaneKey lane = attempt.waitsOn();
@@ -286,7 +281,7 @@ final class EventAttempts extends LaneFlow {
                 .build());
     }
 
-    boolean stopsKey(LaneKey lane, LaneRow row) {
+    private boolean stopsKey(LaneKey lane, LaneRow row) {
         return lane.type() == LaneKey.LaneType.KEYED
                 && task.decider.stopsKey(row.record().headers());
     }

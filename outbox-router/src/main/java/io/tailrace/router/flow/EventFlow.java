@@ -72,11 +72,8 @@ final class EventFlow {
 
     private Plan attemptOrEnqueue(LaneKey lane, DecodedRecord event, LaneEvent.Kind kind) {
         LaneRow row = LaneRow.fresh(event.seq(), event.record());
-        if (!task.lanes.isBlocked(lane)) {
-            return attempts.attemptNow(lane, row, event);
-        }
-        return task.lanes.mustReject(lane, row, () -> attempts.stopsKey(lane, row), task.now())
-                ? attempts.rejectOverflow(lane, row)
-                : attempts.planLaneUpdate(lane, row.event(kind));
+        return task.lanes.isBlocked(lane)
+                ? attempts.planLaneUpdate(lane, row.event(kind))
+                : attempts.attemptNow(lane, row, event);
     }
 }

@@ -25,6 +25,7 @@ import org.slf4j.LoggerFactory;
  */
 abstract class LaneFlow implements RowDispatcher {
 
+    /** The error of a stored row that has a {@linkplain io.tailrace.router.lane.RowStatus#rejectReason reason}. */
     static final ErrorDetails OVERFLOW =
             ErrorDetails.of("LaneOverflow", "too many rows or bytes are waiting for this key");
 
@@ -63,8 +64,8 @@ abstract class LaneFlow implements RowDispatcher {
     }
 
     /**
-     * Builds the record that stays on the lane for a row that stops its key. It takes a few hundred bytes, so it fits
-     * even on a full lane. It has no payload, so only the dead letter can replay the row.
+     * Builds the record that stays on the lane for a row that stops its key. It has no payload, so only the
+     * dead letter can replay the row.
      */
     static RawRecord stopMarker(RawRecord record) {
         return stopMarker(record, Headers.builder());

@@ -9,7 +9,6 @@ import io.tailrace.contract.record.Place;
 import io.tailrace.contract.record.Reason;
 import io.tailrace.contract.record.RecordKind;
 import io.tailrace.contract.retry.ErrorDetails;
-import io.tailrace.kafka.store.LaneKey;
 import io.tailrace.kafka.store.RawRecord;
 import io.tailrace.kafka.store.RowState;
 import io.tailrace.router.decode.DecodedRecord;
@@ -21,7 +20,6 @@ import io.tailrace.router.lane.LaneEventResult;
 import io.tailrace.router.lane.LaneRow;
 import io.tailrace.router.lane.WorkBudget;
 import io.tailrace.router.output.DeadLetterCause;
-import io.tailrace.router.output.OutgoingRecord;
 import io.tailrace.router.output.RouterRecords;
 import io.tailrace.router.state.DueEntry;
 import java.time.Duration;
@@ -100,15 +98,7 @@ final class ReplyFlow extends RedeliveryFlow {
     }
 
     private Plan planOnLane(DecodedRecord reply, Place place) {
-        LaneKey lane = laneOf(reply);
-        if (reply.kind() == RecordKind.BEHIND
-                && task.lanes.mustReject(
-                        lane, LaneRow.fresh(place, reply.record()), () -> stopsKey(reply), task.now())) {
-            OutgoingRecord row = RouterRecords.redelivery(
-                    reply.record(), redeliveryTopic, RecordKind.REDELIVERY, place, reply.revision());
-            return dispatch(RouterRecords.rejection(row, Reason.LANE_OVERFLOW, OVERFLOW, FailureStage.LANE.text()));
-        }
-        LaneChange change = task.lanes.prepare(lane, eventOf(reply, place), task.now());
+        LaneChange change = task.lanes.prepare(laneOf(reply), eventOf(reply, place), task.now());
         LaneEventResult result = change.result();
         Plan plan = planLaneUpdate(change).then(() -> removeStaleHead(reply));
         return switch (reply.kind()) {

@@ -56,7 +56,7 @@ final class TaskView {
         this.dueIndex = new DueIndex(stores.due(), history, taskMetrics::commands);
         LaneStore laneStore =
                 new LaneStore(stores.lanes(), stores.rows(), dueIndex, policies.inputLimits(), taskMetrics);
-        this.lanes = new LaneScheduler(laneStore, policies.laneLimits());
+        this.lanes = new LaneScheduler(laneStore);
         this.stopChecks = new StopChecks(laneStore);
         this.finished = new FinishedRevisions(history);
         this.output = output;

@@ -13,9 +13,8 @@ import io.tailrace.contract.record.Place;
  *     LaneEvent}
  * @param blockedSince when the key became blocked, in epoch milliseconds. A row that snoozes with nobody behind it blocks
  *     nothing, so this is then the end of its snooze.
- * @param backlog the share of {@code rows} and {@code bytes} that {@link LaneLimits} do not count
  */
-record Lane(Place head, DispatchWindow window, int rows, long bytes, long wakeAt, long blockedSince, Backlog backlog) {
+record Lane(Place head, DispatchWindow window, int rows, long bytes, long wakeAt, long blockedSince) {
 
     /** No timer. */
     public static final long NEVER = Long.MAX_VALUE;
@@ -53,14 +52,8 @@ record Lane(Place head, DispatchWindow window, int rows, long bytes, long wakeAt
         }
     }
 
-    /** What joined the lane while its head had not failed, as during a pause or under a limit. It leaves first. */
-    record Backlog(int rows, long bytes) {
-        static final Backlog NONE = new Backlog(0, 0);
-    }
-
     static Lane ofFirstRow(LaneRow row, long now) {
-        return new Lane(
-                row.place(), new DispatchWindow(false, row.place(), 0), 1, row.bytes(), NEVER, now, Backlog.NONE);
+        return new Lane(row.place(), new DispatchWindow(false, row.place(), 0), 1, row.bytes(), NEVER, now);
     }
 
     /** Whether only an operator can move this lane. Every other lane has a timer, for a retry or a missing reply. */
@@ -69,33 +62,23 @@ record Lane(Place head, DispatchWindow window, int rows, long bytes, long wakeAt
     }
 
     Lane with(DispatchWindow changed) {
-        return new Lane(head, changed, rows, bytes, wakeAt, blockedSince, backlog);
+        return new Lane(head, changed, rows, bytes, wakeAt, blockedSince);
     }
 
     Lane withWakeAt(long instant) {
-        return new Lane(head, window, rows, bytes, instant, blockedSince, backlog);
+        return new Lane(head, window, rows, bytes, instant, blockedSince);
     }
 
     Lane withHead(Place place) {
-        return new Lane(place, window, rows, bytes, wakeAt, blockedSince, backlog);
+        return new Lane(place, window, rows, bytes, wakeAt, blockedSince);
     }
 
     Lane withBlockedSince(long instant) {
-        return new Lane(head, window, rows, bytes, wakeAt, instant, backlog);
+        return new Lane(head, window, rows, bytes, wakeAt, instant);
     }
 
     Lane plus(int moreRows, long moreBytes) {
-        return new Lane(head, window, rows + moreRows, bytes + moreBytes, wakeAt, blockedSince, backlog);
-    }
-
-    Lane plusBacklog(int moreRows, long moreBytes) {
-        int count = Math.max(0, backlog.rows() + moreRows);
-        Backlog changed = count == 0 ? Backlog.NONE : new Backlog(count, Math.max(0, backlog.bytes() + moreBytes));
-        return new Lane(head, window, rows, bytes, wakeAt, blockedSince, changed);
-    }
-
-    boolean exceeds(LaneLimits limits) {
-        return limits.areExceededBy(rows - backlog.rows(), bytes - backlog.bytes());
+        return new Lane(head, window, rows + moreRows, bytes + moreBytes, wakeAt, blockedSince);
     }
 
     /** Returns the next possible place, saturating at the maximum. */

@@ -15,7 +15,7 @@ public final class LaneCodec {
     private LaneCodec() {}
 
     static Bytes lane(Lane lane) {
-        ByteWriter out = new ByteWriter(48)
+        return new ByteWriter(48)
                 .writeByte(LANE_FORMAT_VERSION)
                 .writeVarlong(lane.head().packed())
                 .writeByte(lane.window().open() ? 1 : 0)
@@ -24,27 +24,17 @@ public final class LaneCodec {
                 .writeVarlong(lane.rows())
                 .writeVarlong(lane.bytes())
                 .writeVarlong(lane.wakeAt())
-                .writeVarlong(lane.blockedSince());
-        // These fields are optional, and lanes that older releases stored end before them.
-        if (lane.backlog().rows() > 0) {
-            out.writeVarlong(lane.backlog().rows()).writeVarlong(lane.backlog().bytes());
-        }
-        return out.toBytes();
+                .writeVarlong(lane.blockedSince())
+                .toBytes();
     }
 
+    /** A stored lane may end with two more numbers, which the limit of waiting rows used up to release 0.8. */
     static Lane lane(Bytes bytes) {
         ByteReader in = new ByteReader(bytes).readVersion(LANE_FORMAT_VERSION, "a lane");
         Place head = Place.unpacked(in.readVarlong());
         boolean open = in.readByte() == 1;
         Lane.DispatchWindow window = new Lane.DispatchWindow(open, Place.unpacked(in.readVarlong()), in.readVarint());
-        return new Lane(
-                head,
-                window,
-                in.readVarint(),
-                in.readVarlong(),
-                in.readVarlong(),
-                in.readVarlong(),
-                in.isAtEnd() ? Lane.Backlog.NONE : new Lane.Backlog(in.readVarint(), in.readVarlong()));
+        return new Lane(head, window, in.readVarint(), in.readVarlong(), in.readVarlong(), in.readVarlong());
     }
 
     public static Bytes row(LaneRow row) {
@@ -57,8 +47,7 @@ public final class LaneCodec {
                         status.waits(),
                         status.rejectReason(),
                         row.record(),
-                        status.waitingSince(),
-                        status.failed())
+                        status.waitingSince())
                 .toBytes();
     }
 
@@ -71,8 +60,7 @@ public final class LaneCodec {
                 row.attempts(),
                 row.waits(),
                 row.rejectReason(),
-                row.waitingSince(),
-                row.failed());
+                row.waitingSince());
         return new LaneRow(row.prefix().place(), status, row.record());
     }
 }

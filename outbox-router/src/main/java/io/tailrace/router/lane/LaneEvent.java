@@ -20,7 +20,7 @@ public record LaneEvent(
     public enum Kind {
         /** The row was read while its key was blocked. */
         ARRIVED(Fence.NONE),
-        /** An attempt failed. Only a head that waits for this reason is given up when its lane is too long. */
+        /** An attempt failed. */
         FAILED(Fence.NEWER),
         /**
          * An executor deferred the row without using an attempt: it was snoozed, a dependency is down, or it must be
@@ -65,8 +65,6 @@ public record LaneEvent(
          * necessary.
          */
         EXPEDITED(Fence.NONE),
-        /** The row is the head of a lane that exceeds its limits. */
-        OVERFLOWED(Fence.NONE),
         /** A waiting row is due, or the reply to a dispatched row is overdue. */
         DUE(Fence.NONE);
 

@@ -1,6 +1,5 @@
 package io.tailrace.router.lane;
 
-import io.tailrace.contract.record.Reason;
 import io.tailrace.kafka.store.RowState;
 import io.tailrace.router.lane.LaneEvent.Kind;
 import io.tailrace.router.lane.LaneStateMachine.Transition;
@@ -23,9 +22,8 @@ final class LaneRows {
         long notBefore = event.kind() == Kind.BLOCKED ? now : event.notBefore();
         boolean isReplay = event.kind() == Kind.REPLAYED || event.kind() == Kind.REPLAYED_UNFENCED;
         int attempts = isReplay ? 0 : event.attempts();
-        boolean hasFailed = event.kind() == Kind.FAILED;
-        RowStatus status = new RowStatus(
-                RowState.WAITING, event.revision(), notBefore, attempts, event.waits(), null, now, hasFailed);
+        RowStatus status =
+                new RowStatus(RowState.WAITING, event.revision(), notBefore, attempts, event.waits(), null, now);
         return new LaneRow(event.place(), status, event.record());
     }
 
@@ -38,8 +36,8 @@ final class LaneRows {
         int waits = isHead ? row.status().waits() + 1 : 0;
         long wait = isHead ? Math.min(MAX_BACKOFF_MILLIS, MIN_BACKOFF_MILLIS << Math.min(waits - 1, 20)) : 0;
         long now = change.now();
-        RowStatus status = new RowStatus(
-                RowState.WAITING, event.revision(), now + wait, event.attempts(), waits, null, now, false);
+        RowStatus status =
+                new RowStatus(RowState.WAITING, event.revision(), now + wait, event.attempts(), waits, null, now);
         return new LaneRow(row.place(), status, event.record());
     }
 
@@ -51,7 +49,6 @@ final class LaneRows {
                     case DEFER -> before.waitingUntil(event.notBefore(), now);
                     case RESCHEDULE -> before.rescheduled(event, now);
                     case EXPEDITE -> before.waitingUntil(0, now);
-                    case REJECT -> before.markedForRejection(Reason.LANE_OVERFLOW);
                     default ->
                         throw new IllegalStateException(
                                 "bug in the router: transition " + transition + " cannot make a queued row wait");

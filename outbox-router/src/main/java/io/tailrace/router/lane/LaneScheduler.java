@@ -7,7 +7,6 @@ import io.tailrace.kafka.store.RowState;
 import io.tailrace.router.lane.LaneEvent.Kind;
 import io.tailrace.router.lane.LaneStateMachine.Transition;
 import java.util.Optional;
-import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -17,12 +16,11 @@ import org.jspecify.annotations.Nullable;
  *
  * <ul>
  * <li>The head is the row with the smallest place. No other row is dispatched until it succeeds.
- * <li>The dispatch window then opens, and up to {@link LaneLimits#maxInFlight()} rows may be in flight. It closes when a
+ * <li>The dispatch window then opens, and up to {@link #MAX_IN_FLIGHT} rows may be in flight. It closes when a
  * dispatched row returns, a row is replayed, or the next row is not yet due.
  * <li>A stopped row blocks all later rows until it is replayed or skipped.
  * <li>A head that gets no reply is dispatched again at the same revision, with exponential backoff.
- * <li>A lane over its limits rejects its head, repeatedly if needed, but only a head that failed and awaits a retry.
- * Only rows that joined behind a failed head count, so an outage, a pause or a limit never causes an overflow.
+ * <li>A lane can have any length. Giving rows up would cost more room than their wait, and would stop the key again.
  * <li>A lane is deleted with its last row, which unblocks the key.
  * </ul>
  *
@@ -32,12 +30,19 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LaneScheduler {
 
-    private final LaneStore store;
-    private final LaneLimits limits;
+    /** Bounds the rows that come back to the lane when one of them fails. */
+    static final int MAX_IN_FLIGHT = 1_000;
 
-    public LaneScheduler(LaneStore store, LaneLimits limits) {
+    private final LaneStore store;
+    private final int maxInFlight;
+
+    public LaneScheduler(LaneStore store) {
+        this(store, MAX_IN_FLIGHT);
+    }
+
+    LaneScheduler(LaneStore store, int maxInFlight) {
         this.store = store;
-        this.limits = limits;
+        this.maxInFlight = maxInFlight;
     }
 
     public boolean isBlocked(LaneKey key) {
@@ -53,35 +58,6 @@ public final class LaneScheduler {
     /** Returns the row at a place, or null if there is none. */
     public @Nullable LaneRow row(LaneKey key, Place place) {
         return LaneChange.of(store, key, 0).row(place);
-    }
-
-    /**
-     * Whether an incoming row must be rejected because the lane is full and its head cannot be evicted.
-     *
-     * @param stopsKey whether this row's dead letter would stop its key; asked only if the lane is full
-     * @param now epoch milliseconds
-     */
-    public boolean mustReject(LaneKey key, LaneRow row, BooleanSupplier stopsKey, long now) {
-        LaneChange view = LaneChange.of(store, key, now);
-        Lane lane = view.lane();
-        if (lane == null || !lane.plus(1, row.bytes()).exceeds(limits)) {
-            return false;
-        }
-        LaneRow head = view.head();
-        boolean keepsHead = head.state() == RowState.STOPPED || (awaitsRetry(head, now) && stopsKey.getAsBoolean());
-        return keepsHead && view.row(row.place()) == null;
-    }
-
-    /**
-     * Whether the head failed and its retry is not yet due. Any other head is about to run, or waits for an outage, an
-     * operator or an earlier row. No row is rejected for those reasons.
-     */
-    private static boolean awaitsRetry(LaneRow head, long now) {
-        RowStatus status = head.status();
-        return head.state() == RowState.WAITING
-                && status.failed()
-                && status.rejectReason() == null
-                && !status.isDue(now);
     }
 
     /**
@@ -193,7 +169,6 @@ public final class LaneScheduler {
     /** Dispatches rows in order, as far as the window, their due times and the budget allow. */
     private void dispatchDueRows(LaneChange change, RowDispatcher dispatcher, WorkBudget budget) {
         while (change.lane() != null) {
-            rejectHeadOnOverflow(change);
             LaneRow row = nextCandidate(change);
             if (row == null || row.state() == RowState.STOPPED || !row.status().isDue(change.now())) {
                 scheduleTimer(change, row);
@@ -215,7 +190,7 @@ public final class LaneScheduler {
         if (isOverdue || isWaitingOrStopped(head)) {
             return head;
         }
-        return window.open() && window.inFlight() < limits.maxInFlight()
+        return window.open() && window.inFlight() < maxInFlight
                 ? change.first(window.frontier(), LaneScheduler::isWaitingOrStopped)
                 : null;
     }
@@ -272,7 +247,7 @@ public final class LaneScheduler {
                         stored,
                         LaneRows.rescheduled(transition, requireRow(change, stored), event, change.now()),
                         false);
-            case EXPEDITE, REJECT ->
+            case EXPEDITE ->
                 enqueue(
                         change,
                         stored,
@@ -304,20 +279,6 @@ public final class LaneScheduler {
         }
     }
 
-    /**
-     * Marks the failed head of an oversized lane for rejection. A head in flight is left alone; the next incoming row
-     * repeats the check.
-     */
-    private void rejectHeadOnOverflow(LaneChange change) {
-        if (!change.requireLane().exceeds(limits)) {
-            return;
-        }
-        LaneRow head = change.head();
-        if (awaitsRetry(head, change.now())) {
-            apply(change, head, head.event(Kind.OVERFLOWED));
-        }
-    }
-
     /** Only a row that joins the queue leaves the window open. A row that returns or is replayed closes it. */
     private static boolean keepsWindowOpen(Kind kind, @Nullable LaneRow stored) {
         return stored == null && (kind == Kind.ARRIVED || kind == Kind.BLOCKED);
@@ -332,19 +293,9 @@ public final class LaneScheduler {
         }
         boolean isFirst = row.place().compareTo(lane.head()) < 0;
         boolean wasInFlight = stored != null && stored.state() == RowState.DISPATCHED;
-        // The marker of a row that has overflowed must not cost the head its attempts too.
-        if (stored == null && !isFirst && (!hasFailed(change.head()) || row.state() == RowState.STOPPED)) {
-            lane = lane.plusBacklog(1, row.bytes());
-        }
         change.setLane(lane.plus(stored == null ? 1 : 0, row.bytes() - (stored == null ? 0 : stored.bytes()))
                 .withHead(isFirst ? row.place() : lane.head())
                 .with(lane.window().afterEnqueue(row.place(), stillOpen, wasInFlight)));
-    }
-
-    private static boolean hasFailed(LaneRow row) {
-        return row.status().failed()
-                || row.state() == RowState.STOPPED
-                || row.status().rejectReason() != null;
     }
 
     private static void remove(LaneChange change, LaneRow row, boolean opensWindow) {
@@ -355,7 +306,7 @@ public final class LaneScheduler {
             return;
         }
         Lane.DispatchWindow window = lane.window().afterRemoval(row.state() == RowState.DISPATCHED);
-        Lane remaining = lane.plus(-1, -row.bytes()).plusBacklog(-1, -row.bytes());
+        Lane remaining = lane.plus(-1, -row.bytes());
         if (row.place().equals(lane.head())) {
             remaining = remaining.withHead(nextPlace(change, row.place(), remaining.rows()));
             window = opensWindow ? window.opened() : window;

@@ -29,8 +29,6 @@ final class LaneStateMachine {
         REMOVE,
         /** Store the row as one that stops its key. */
         STOP,
-        /** Make the row due now, marked to become a dead letter. */
-        REJECT,
         /** Dispatch the row. */
         DISPATCH,
         /** Dispatch the row again at the same revision. Its table fences duplicates. */
@@ -71,8 +69,6 @@ final class LaneStateMachine {
             // A row on the lane is already scheduled, unless it is stopped here but pending in its table.
             case OVERDUE -> pick(state, Transition.ENQUEUE, Transition.IGNORE, Transition.IGNORE, Transition.ENQUEUE);
             case EXPEDITED -> pick(state, Transition.IGNORE, Transition.EXPEDITE, Transition.IGNORE, Transition.IGNORE);
-            // A row in flight cannot be taken back from its executor.
-            case OVERFLOWED -> pick(state, Transition.IGNORE, Transition.REJECT, Transition.IGNORE, Transition.IGNORE);
             case DUE -> pick(state, Transition.IGNORE, Transition.DISPATCH, Transition.REDISPATCH, Transition.IGNORE);
         };
     }

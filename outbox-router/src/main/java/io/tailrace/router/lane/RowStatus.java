@@ -14,9 +14,9 @@ import org.jspecify.annotations.Nullable;
  *     it waits for an operator. For a dispatched row, the reply deadline.
  * @param attempts the attempts used; for a row that executors run, a copy of the count in its table
  * @param waits the number of consecutive waits that used no attempt, which determines their backoff
- * @param rejectReason why the row must become a dead letter when it is dispatched; null to attempt it
+ * @param rejectReason why the row must become a dead letter when it is dispatched; null to attempt it. Only the
+ *     stored rows of releases up to 0.8 have one, from their limit of waiting rows.
  * @param waitingSince when the wait started, by the same clock as {@code notBefore}; 0 if unknown
- * @param failed whether the row waits because an attempt failed, and not for an outage, a pause or its due time
  */
 public record RowStatus(
         RowState state,
@@ -25,8 +25,7 @@ public record RowStatus(
         int attempts,
         int waits,
         @Nullable Reason rejectReason,
-        long waitingSince,
-        boolean failed) {
+        long waitingSince) {
 
     /** Tolerance for clock skew and small adjustments. A wait can be this much too long. */
     public static final long CLOCK_TOLERANCE_MILLIS = 10_000;
@@ -42,10 +41,10 @@ public record RowStatus(
     /** The status of a row that has never been attempted. */
     public static final RowStatus FRESH = new RowStatus(RowState.WAITING, 0, 0, 0, 0, null);
 
-    /** Creates a status with no failure and an unknown start of the wait. */
+    /** Creates a status with an unknown start of the wait. */
     public RowStatus(
             RowState state, int revision, long notBefore, int attempts, int waits, @Nullable Reason rejectReason) {
-        this(state, revision, notBefore, attempts, waits, rejectReason, 0, false);
+        this(state, revision, notBefore, attempts, waits, rejectReason, 0);
     }
 
     /**
@@ -57,21 +56,13 @@ public record RowStatus(
     }
 
     RowStatus dispatched(long now) {
-        return new RowStatus(
-                RowState.DISPATCHED, revision, replyDeadline(now, 0), attempts, waits, rejectReason, now, failed);
+        return new RowStatus(RowState.DISPATCHED, revision, replyDeadline(now, 0), attempts, waits, rejectReason, now);
     }
 
     RowStatus redispatched(long now) {
         int timeouts = waits + 1;
         return new RowStatus(
-                RowState.DISPATCHED,
-                revision,
-                replyDeadline(now, timeouts),
-                attempts,
-                timeouts,
-                rejectReason,
-                now,
-                failed);
+                RowState.DISPATCHED, revision, replyDeadline(now, timeouts), attempts, timeouts, rejectReason, now);
     }
 
     private static long replyDeadline(long now, int timeouts) {
@@ -80,20 +71,16 @@ public record RowStatus(
     }
 
     RowStatus waitingUntil(long instant, long now) {
-        return new RowStatus(RowState.WAITING, revision, instant, attempts, waits, rejectReason, now, failed);
+        return new RowStatus(RowState.WAITING, revision, instant, attempts, waits, rejectReason, now);
     }
 
     /** Replaces the current wait with the due time from the row's table. */
     RowStatus rescheduled(LaneEvent event, long now) {
         int used = Math.max(attempts, event.attempts());
-        return new RowStatus(RowState.WAITING, event.revision(), event.notBefore(), used, 0, null, now, false);
+        return new RowStatus(RowState.WAITING, event.revision(), event.notBefore(), used, 0, null, now);
     }
 
     static RowStatus stopped(int revision, int attempts) {
         return new RowStatus(RowState.STOPPED, revision, 0, attempts, 0, null);
-    }
-
-    RowStatus markedForRejection(Reason reason) {
-        return new RowStatus(RowState.WAITING, revision, 0, attempts, waits, reason);
     }
 }

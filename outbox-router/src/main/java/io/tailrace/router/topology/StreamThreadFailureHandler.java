@@ -183,8 +183,8 @@ public final class StreamThreadFailureHandler implements StreamsUncaughtExceptio
                     + " Give each router its own router.instance-id; the default is $HOSTNAME");
         }
         if (FailureKinds.causes(error).anyMatch(StreamThreadFailureHandler::isLeakedLock)) {
-            return Optional.of(
-                    "a failed thread has left a store of the router open and locked; restart the process. " + describe(error));
+            return Optional.of("a failed thread has left a store of the router open and locked; restart the process. "
+                    + describe(error));
         }
         return FailureKinds.causes(error)
                 .filter(cause -> cause instanceof StartRefused || cause instanceof LinkageError)

@@ -37,8 +37,8 @@ final class InMemoryLaneStores implements LaneTimers {
         return new LaneStore(lanes, rows, this, new InputLimits(Integer.MAX_VALUE), METRICS);
     }
 
-    LaneScheduler lanes(LaneLimits limits) {
-        return new LaneScheduler(open(), limits);
+    LaneScheduler lanes(int maxInFlight) {
+        return new LaneScheduler(open(), maxInFlight);
     }
 
     @Nullable

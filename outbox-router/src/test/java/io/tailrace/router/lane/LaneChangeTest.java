@@ -27,7 +27,7 @@ class LaneChangeTest {
 
     private final InMemoryLaneStores stores = new InMemoryLaneStores();
     private final List<LaneRow> dispatched = new ArrayList<>();
-    private final LaneScheduler lanes = stores.lanes(LaneLimits.DEFAULT);
+    private final LaneScheduler lanes = stores.lanes(LaneScheduler.MAX_IN_FLIGHT);
 
     @BeforeEach
     void enqueueFailedHeadAndBlockedRow() {

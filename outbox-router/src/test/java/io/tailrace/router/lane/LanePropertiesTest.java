@@ -43,7 +43,7 @@ class LanePropertiesTest {
     void eventsAreDeliveredOnceInOrder(@ForAll long seed) {
         Random random = new Random(seed);
         InMemoryLaneStores stores = new InMemoryLaneStores();
-        LaneScheduler lanes = stores.lanes(new LaneLimits(1_000, 1 << 20, WINDOW));
+        LaneScheduler lanes = stores.lanes(WINDOW);
         List<Long> delivered = new ArrayList<>();
         Set<Long> dead = new HashSet<>();
         RowDispatcher attempt = (key, row) -> Optional.of(attempt(row, random, delivered, dead, 0));
@@ -318,7 +318,7 @@ class LanePropertiesTest {
         }
 
         private LaneScheduler open() {
-            return stores.lanes(new LaneLimits(1_000, 1 << 20, WINDOW));
+            return stores.lanes(WINDOW);
         }
 
         /** Commits the input offset, the stores and the dispatches atomically. Executors see only committed dispatches. */

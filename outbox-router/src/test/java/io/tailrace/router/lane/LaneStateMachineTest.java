@@ -7,7 +7,6 @@ import static io.tailrace.router.lane.LaneStateMachine.Transition.ENQUEUE;
 import static io.tailrace.router.lane.LaneStateMachine.Transition.EXPEDITE;
 import static io.tailrace.router.lane.LaneStateMachine.Transition.IGNORE;
 import static io.tailrace.router.lane.LaneStateMachine.Transition.REDISPATCH;
-import static io.tailrace.router.lane.LaneStateMachine.Transition.REJECT;
 import static io.tailrace.router.lane.LaneStateMachine.Transition.REMOVE;
 import static io.tailrace.router.lane.LaneStateMachine.Transition.RESCHEDULE;
 import static io.tailrace.router.lane.LaneStateMachine.Transition.STOP;
@@ -16,7 +15,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.Place;
-import io.tailrace.contract.record.Reason;
 import io.tailrace.kafka.store.LaneKey;
 import io.tailrace.kafka.store.RawRecord;
 import io.tailrace.kafka.store.RowState;
@@ -31,7 +29,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Tests every transition of the lane state machine, and the lane rules for backoff, stopped rows and overflow. */
+/** Tests every transition of the lane state machine, and the lane rules for backoff and stopped rows. */
 class LaneStateMachineTest {
 
     private static final LaneKey LANE = LaneKey.of("commands", "shop/shop", "k", "a");
@@ -42,7 +40,7 @@ class LaneStateMachineTest {
 
     private final InMemoryLaneStores stores = new InMemoryLaneStores();
     private final List<LaneRow> dispatched = new ArrayList<>();
-    private final LaneScheduler lanes = stores.lanes(new LaneLimits(100, 1 << 20, 10));
+    private final LaneScheduler lanes = stores.lanes(10);
 
     static Stream<Arguments> cells() {
         return Stream.of(
@@ -63,7 +61,6 @@ class LaneStateMachineTest {
                         cell(Kind.RESCHEDULED, ENQUEUE, RESCHEDULE, RESCHEDULE, IGNORE),
                         cell(Kind.OVERDUE, ENQUEUE, IGNORE, IGNORE, ENQUEUE),
                         cell(Kind.EXPEDITED, IGNORE, EXPEDITE, IGNORE, IGNORE),
-                        cell(Kind.OVERFLOWED, IGNORE, REJECT, IGNORE, IGNORE),
                         cell(Kind.DUE, IGNORE, DISPATCH, REDISPATCH, IGNORE))
                 .flatMap(cells -> cells);
     }
@@ -72,8 +69,8 @@ class LaneStateMachineTest {
     @MethodSource("cells")
     void appliesExpectedTransition(Kind kind, RowState from, Transition expected) {
         assertThat(LaneStateMachine.transition(from, kind)).isEqualTo(expected);
-        if (kind == Kind.OVERFLOWED || kind == Kind.DUE) {
-            return; // Raised internally by limits and timers, which have their own tests.
+        if (kind == Kind.DUE) {
+            return; // Raised internally by timers, which have their own tests.
         }
         put(from);
         int revision = kind == Kind.EARLY ? 5 : 6;
@@ -98,12 +95,11 @@ class LaneStateMachineTest {
                 assertThat(status(row).revision()).isEqualTo(5);
             }
             case RESCHEDULE ->
-                assertThat(status(row))
-                        .isEqualTo(new RowStatus(RowState.WAITING, revision, LATER, 2, 0, null, NOW, false));
+                assertThat(status(row)).isEqualTo(new RowStatus(RowState.WAITING, revision, LATER, 2, 0, null, NOW));
             case EXPEDITE -> assertThat(state(row)).isEqualTo(RowState.DISPATCHED);
             case STOP -> assertThat(state(row)).isEqualTo(RowState.STOPPED);
             case REMOVE -> assertThat(stores.isEmpty()).isTrue();
-            case REJECT, DISPATCH, REDISPATCH -> throw new AssertionError("not reachable by an external event");
+            case DISPATCH, REDISPATCH -> throw new AssertionError("not reachable by an external event");
         }
     }
 
@@ -182,21 +178,6 @@ class LaneStateMachineTest {
     }
 
     @Test
-    void overflowRejectsHeadUnlessInFlight() {
-        put(RowState.WAITING);
-        LaneScheduler small = stores.lanes(new LaneLimits(1, 1 << 20, 10));
-        Place next = new Place(1, 11);
-        apply(small, LaneEvent.of(Kind.ARRIVED, next, 0, RECORD));
-        assertThat(dispatched).hasSize(1);
-        assertThat(dispatched.get(0).place()).isEqualTo(PLACE);
-        assertThat(dispatched.get(0).status().rejectReason()).isEqualTo(Reason.LANE_OVERFLOW);
-
-        // The head is now in flight, so it is not rejected again.
-        apply(small, LaneEvent.of(Kind.ARRIVED, new Place(1, 12), 0, RECORD));
-        assertThat(dispatched).hasSize(1);
-    }
-
-    @Test
     void waitingRowClosesDispatchWindow() {
         put(RowState.DISPATCHED);
         for (int offset = 11; offset < 15; offset++) {
@@ -245,48 +226,6 @@ class LaneStateMachineTest {
     }
 
     @Test
-    void fullLaneRejectsIncomingRowIfHeadCannotBeEvicted() {
-        put(RowState.WAITING);
-        LaneScheduler small = stores.lanes(new LaneLimits(2, 1 << 20, 10));
-        LaneRow second = LaneRow.fresh(new Place(1, 11), RECORD);
-        assertThat(small.mustReject(LANE, second, () -> true, NOW)).isFalse();
-        apply(small, LaneEvent.of(Kind.ARRIVED, second.place(), 0, RECORD));
-
-        LaneRow third = LaneRow.fresh(new Place(1, 12), RECORD);
-        assertThat(small.mustReject(LANE, third, () -> true, NOW)).isTrue();
-        assertThat(small.mustReject(LANE, third, () -> false, NOW))
-                .as("the head is rejected instead")
-                .isFalse();
-        assertThat(small.mustReject(LANE, second, () -> true, NOW))
-                .as("the row is already on the lane")
-                .isFalse();
-        apply(small, LaneEvent.of(Kind.STOPPED, PLACE, 5, RECORD));
-        assertThat(small.mustReject(LANE, third, () -> false, NOW))
-                .as("a stopped head cannot be evicted")
-                .isTrue();
-    }
-
-    @Test
-    void largeRowEvictsHeadsUntilLaneFits() {
-        LaneScheduler small = stores.lanes(new LaneLimits(100, 1_000, 10));
-        List<Long> rejected = new ArrayList<>();
-        RowDispatcher dispatcher = (key, row) -> {
-            rejected.add(row.place().offset());
-            return Optional.of(LaneEvent.of(Kind.DEAD, row.place(), row.status().revision(), row.record()));
-        };
-        RawRecord light = RECORD.with(Headers.empty().with(HeaderName.CE_ID, "x".repeat(100)));
-        for (int offset = 10; offset < 15; offset++) {
-            LaneEvent failure = new LaneEvent(Kind.FAILED, new Place(1, offset), 1, LATER, 1, 0, light);
-            InMemoryLaneStores.apply(small, LANE, failure, NOW, dispatcher, budget());
-        }
-        assertThat(rejected).isEmpty();
-        RawRecord heavy = RECORD.with(Headers.empty().with(HeaderName.CE_ID, "x".repeat(750)));
-        LaneEvent failure = new LaneEvent(Kind.FAILED, new Place(1, 20), 1, LATER, 1, 0, heavy);
-        InMemoryLaneStores.apply(small, LANE, failure, NOW, dispatcher, budget());
-        assertThat(rejected).containsExactly(10L, 11L, 12L);
-    }
-
-    @Test
     void reportsHeadBlockedTwiceByUnknownRow() {
         put(RowState.DISPATCHED);
         assertThat(apply(LaneEvent.of(Kind.BLOCKED, PLACE, 6, blockedRecord("a", "lost")), NOW))
@@ -311,7 +250,7 @@ class LaneStateMachineTest {
     @Test
     void drainsLongLaneWithLinearReads() {
         int rows = 10_000;
-        LaneScheduler wide = stores.lanes(new LaneLimits(100_000, 1 << 30, 1_000));
+        LaneScheduler wide = stores.lanes(1_000);
         apply(wide, new LaneEvent(Kind.FAILED, new Place(1, 0), 1, LATER, 1, 0, RECORD));
         for (int offset = 1; offset < rows; offset++) {
             apply(wide, LaneEvent.of(Kind.BLOCKED, new Place(1, offset), 1, RECORD));

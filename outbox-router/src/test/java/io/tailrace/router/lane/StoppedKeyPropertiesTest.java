@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.Place;
-import io.tailrace.contract.record.Reason;
 import io.tailrace.kafka.store.LaneKey;
 import io.tailrace.kafka.store.RawRecord;
 import io.tailrace.kafka.store.RowState;
@@ -21,7 +20,7 @@ import net.jqwik.api.Property;
 import net.jqwik.api.Tag;
 
 /**
- * Compares an event lane with a list model under random failures, overflows, outages, operator actions and crashes. The
+ * Compares an event lane with a list model under random failures, outages, operator actions and crashes. The
  * printed seed reproduces a failure.
  */
 class StoppedKeyPropertiesTest {
@@ -31,14 +30,14 @@ class StoppedKeyPropertiesTest {
 
     /**
      * With halt-key, rows are delivered once and in order. A dead row blocks later rows until it is replayed, skipped
-     * or discarded. A row that overflows the lane stops the key too, but an outage causes no overflow.
+     * or discarded.
      */
     @Property(tries = 60)
     void noRowOvertakesStoppedRow(@ForAll long seed) {
         new Simulation(new Random(seed), true).run();
     }
 
-    /** With continue, failed heads become dead letters and leave the lane. Only an outage lets a lane exceed its limit. */
+    /** With continue, failed heads become dead letters and leave the lane. */
     @Property(tries = 60)
     void continuingKeyLosesNoRows(@ForAll long seed) {
         new Simulation(new Random(seed), false).run();
@@ -64,14 +63,11 @@ class StoppedKeyPropertiesTest {
 
         private final Random random;
         private final boolean stopsKey;
-        private final int limit;
         private final InMemoryLaneStores stores = new InMemoryLaneStores();
         private LaneScheduler lanes;
         private TreeMap<Place, ModelState> states = new TreeMap<>();
         private List<Place> delivered = new ArrayList<>();
         private Set<Place> replayed = new HashSet<>();
-        /** Rows whose last attempt found the destination unavailable. */
-        private Set<Place> undeliverable = new HashSet<>();
 
         private long next;
         private long now;
@@ -82,12 +78,11 @@ class StoppedKeyPropertiesTest {
         Simulation(Random random, boolean stopsKey) {
             this.random = random;
             this.stopsKey = stopsKey;
-            this.limit = 3 + random.nextInt(20);
             this.lanes = open();
         }
 
         private LaneScheduler open() {
-            return stores.lanes(new LaneLimits(limit, 1 << 20, 4));
+            return stores.lanes(4);
         }
 
         void run() {
@@ -126,14 +121,8 @@ class StoppedKeyPropertiesTest {
                 if (outcome.kind() != Kind.DONE && outcome.kind() != Kind.DEAD) {
                     InMemoryLaneStores.apply(lanes, LANE, outcome, now, this::dispatch, budget());
                 }
-            } else if (lanes.mustReject(LANE, row, () -> stopsKey, now)) {
-                assertThat(stopsKey)
-                        .as("only a key that stops rejects incoming rows")
-                        .isTrue();
-                assertThat(queuedPlaces()).as("only a full lane rejects rows").hasSizeGreaterThanOrEqualTo(limit);
-                assertThat(undeliverable)
-                        .as("an outage rejects no incoming row")
-                        .doesNotContain(queuedPlaces().get(0));
+            } else if (stopsKey && random.nextInt(20) == 0) {
+                // A malformed row is given up when it arrives, wherever its place is.
                 reject(row.place());
             } else {
                 states.put(row.place(), ModelState.WAITING);
@@ -159,10 +148,6 @@ class StoppedKeyPropertiesTest {
                 replayed.add(place);
             }
             if (lanes.isBlocked(LANE)) {
-                if (lanes.mustReject(LANE, row, () -> stopsKey, now)) {
-                    reject(place);
-                    return;
-                }
                 states.put(place, ModelState.WAITING);
                 InMemoryLaneStores.apply(
                         lanes,
@@ -235,21 +220,12 @@ class StoppedKeyPropertiesTest {
             assertThat(row.status().notBefore()).as("never early").isLessThanOrEqualTo(now);
             Place first = queuedPlaces().get(0);
             assertThat(row.place()).as("only the head is attempted").isEqualTo(first);
-            if (row.status().rejectReason() == Reason.LANE_OVERFLOW) {
-                assertThat(stopsKey || queuedPlaces().size() > limit)
-                        .as("only an oversized lane rejects its head")
-                        .isTrue();
-                assertThat(undeliverable).as("an outage rejects no head").doesNotContain(row.place());
-                return Optional.of(dead(row));
-            }
             return Optional.of(attempt(row));
         }
 
         private LaneEvent attempt(LaneRow row) {
             int dice = failuresDisabled ? 0 : random.nextInt(10);
-            undeliverable.remove(row.place());
             if (isDown) {
-                undeliverable.add(row.place());
                 RowStatus before = row.status();
                 long later = now + 1 + random.nextInt(100);
                 return new LaneEvent(
@@ -305,15 +281,6 @@ class StoppedKeyPropertiesTest {
             LaneRow head = lanes.head(LANE);
             assertThat(head == null ? List.of() : List.of(head.place()))
                     .isEqualTo(expected.isEmpty() ? List.of() : expected.subList(0, 1));
-            int backlog = lane == null ? 0 : lane.backlog().rows();
-            assertThat(backlog).isBetween(0, Math.max(0, expected.size() - 1));
-            if (!stopsKey && head != null && expected.size() - backlog > limit) {
-                RowStatus status = head.status();
-                boolean isDue = status.notBefore() <= now || status.rejectReason() != null;
-                assertThat(isDue || undeliverable.contains(head.place()))
-                        .as("the head of an oversized lane is due or waits for an outage")
-                        .isTrue();
-            }
         }
 
         private List<Place> queuedPlaces() {
@@ -347,7 +314,6 @@ class StoppedKeyPropertiesTest {
             TreeMap<Place, ModelState> savedStates = new TreeMap<>(states);
             List<Place> savedDelivered = new ArrayList<>(delivered);
             Set<Place> savedReplayed = new HashSet<>(replayed);
-            Set<Place> savedUndeliverable = new HashSet<>(undeliverable);
             long savedNext = next;
             rollback = () -> {
                 restoreStores.run();
@@ -355,7 +321,6 @@ class StoppedKeyPropertiesTest {
                 states = savedStates;
                 delivered = savedDelivered;
                 replayed = savedReplayed;
-                undeliverable = savedUndeliverable;
                 next = savedNext;
                 commit();
             };

@@ -29,23 +29,14 @@ class StoreFormatTest {
     @Test
     void encodesLane() {
         Lane lane = new Lane(
-                new Place(0, 300),
-                new Lane.DispatchWindow(true, new Place(0, 301), 2),
-                3,
-                4_000,
-                Lane.NEVER,
-                5,
-                Lane.Backlog.NONE);
+                new Place(0, 300), new Lane.DispatchWindow(true, new Place(0, 301), 2), 3, 4_000, Lane.NEVER, 5);
         assertHex(
                 LaneCodec.lane(lane),
                 "01" + "ac02" + "01" + "ad02" + "02" + "03" + "a01f" + "ffffffffffffffff7f" + "05");
         assertThat(LaneCodec.lane(LaneCodec.lane(lane))).isEqualTo(lane);
-
-        Lane withBacklog = lane.plusBacklog(2, 300);
-        assertHex(
-                LaneCodec.lane(withBacklog),
-                "01" + "ac02" + "01" + "ad02" + "02" + "03" + "a01f" + "ffffffffffffffff7f" + "05" + "02" + "ac02");
-        assertThat(LaneCodec.lane(LaneCodec.lane(withBacklog))).isEqualTo(withBacklog);
+        assertThat(LaneCodec.lane(append(LaneCodec.lane(lane), "02" + "ac02")))
+                .as("as release 0.8 stored it")
+                .isEqualTo(lane);
     }
 
     @Test
@@ -68,16 +59,19 @@ class StoreFormatTest {
 
     /** Newer fields follow all fields that an older release reads. */
     @Test
-    void encodesFailedRowWithAppendedFields() {
+    void encodesWaitingRowWithAppendedFields() {
         RawRecord record = new RawRecord("t", 1, 2, null, null, Headers.empty());
-        RowStatus status = new RowStatus(RowState.WAITING, 4, 5, 6, 7, null, 300, true);
+        RowStatus status = new RowStatus(RowState.WAITING, 4, 5, 6, 7, null, 300);
         LaneRow row = new LaneRow(new Place(0, 9), status, record);
         assertHex(
                 LaneCodec.row(row),
                 "01" + "09" + "01" + "04" + "05" + "06" + "07" + "00"
                         + "0174" + "01" + "02" + "00" + "00" + "00"
-                        + "ac02" + "01");
+                        + "ac02");
         assertThat(LaneCodec.row(LaneCodec.row(row))).isEqualTo(row);
+        assertThat(LaneCodec.row(append(LaneCodec.row(row), "01")))
+                .as("as release 0.8 stored it")
+                .isEqualTo(row);
     }
 
     @Test
@@ -123,6 +117,10 @@ class StoreFormatTest {
                         .writeTo(new ByteWriter(3))
                         .toBytes(),
                 "010903");
+    }
+
+    private static Bytes append(Bytes bytes, String hex) {
+        return Bytes.of(HexFormat.of().parseHex(HexFormat.of().formatHex(bytes.array()) + hex));
     }
 
     private static void assertHex(Bytes actual, String expected) {

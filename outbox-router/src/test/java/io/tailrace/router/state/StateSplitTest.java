@@ -167,8 +167,8 @@ class StateSplitTest {
 
         private void addRow(DueIndex due, LaneKey lane, String key) {
             Place place = new Place(1, 6);
-            StoredRow row = new StoredRow(
-                    new StoredRowPrefix(place, RowState.WAITING), 1, 0, 1, 0, null, record(key), 0, false);
+            StoredRow row =
+                    new StoredRow(new StoredRowPrefix(place, RowState.WAITING), 1, 0, 1, 0, null, record(key), 0);
             store(Store.PARKED).put(lane.rowKey(place), row.toBytes());
             store(Store.LANE).put(lane.bytes(), Bytes.utf8("lane of " + key));
             due.add(lane, 8_000);

@@ -16,7 +16,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.RecordKind;
-import io.tailrace.router.lane.LaneLimits;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -335,21 +334,6 @@ class CommandRoutingTest {
             driver.advance(Duration.ofMillis(1));
             List<RouterTestDriver.OutputRecord> out = driver.read(COMMANDS);
             assertThat(out).extracting(RouterTestDriver.OutputRecord::value).containsExactly("payload of a");
-        }
-    }
-
-    @Test
-    void laneOverflowRejectsHeadThroughExecutor() {
-        try (RouterTestDriver driver = new RouterTestDriver(new LaneLimits(3, 1 << 20, 10), CONTEXT)) {
-            driver.reply(RecordKind.FAILED, "w", "k", 1, "1:1", Map.of(WAIT, "600000", ATTEMPT, "1"));
-            for (int i = 2; i <= 4; i++) {
-                driver.reply(RecordKind.BEHIND, "w" + i, "k", 1, "1:" + i, Map.of(BEHIND, "w"));
-            }
-            List<RouterTestDriver.OutputRecord> rejected = driver.read(REDELIVERY);
-            assertThat(rejected).extracting(RouterTestDriver.OutputRecord::id).containsExactly("w");
-            assertThat(rejected.get(0).text(KIND)).isEqualTo("bury");
-            assertThat(rejected.get(0).text(REASON)).isEqualTo("lane-overflow");
-            assertThat(driver.readIds(COMMANDS_DLQ)).isEmpty();
         }
     }
 }

@@ -8,11 +8,9 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
-import io.tailrace.contract.config.RoutesConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.RecordKind;
-import io.tailrace.router.lane.LaneLimits;
 import io.tailrace.router.routing.DestinationStatus;
 import java.time.Duration;
 import java.util.List;
@@ -94,16 +92,6 @@ class DeadLetterReasonsTest {
             driver.sendEvent("row", "sales.order-placed", HUGE_KEY);
             destination = "shop.events.sales";
             assertOneDeadLetter(driver, "timer-error", 1);
-        }
-    }
-
-    @Test
-    void deadLettersHeadOfOverflowingLane() {
-        RoutesConfig.Rule stock = new RoutesConfig.Rule("stock.*", "shop.events.stock");
-        try (RouterTestDriver driver = RouterTestDriver.continuing(new LaneLimits(1, 1 << 20, 10), NONE, stock)) {
-            driver.sendEvent("row", "sales.order-placed", HUGE_KEY);
-            driver.sendEvent("behind", "stock.counted", HUGE_KEY);
-            assertOneDeadLetter(driver, "lane-overflow", 1);
         }
     }
 

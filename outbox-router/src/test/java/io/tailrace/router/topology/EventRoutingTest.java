@@ -21,7 +21,6 @@ import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.RecordKind;
 import io.tailrace.kafka.store.UnusableStateException;
-import io.tailrace.router.lane.LaneLimits;
 import io.tailrace.router.routing.DestinationStatus;
 import java.time.Duration;
 import java.util.List;
@@ -241,24 +240,8 @@ class EventRoutingTest {
     }
 
     @Test
-    void laneOverflowDeadLettersHead() {
-        try (RouterTestDriver driver = RouterTestDriver.continuing(new LaneLimits(3, 1 << 20, 10), NONE, SALES)) {
-            driver.sendEvent("poison", "stock.counted", "k");
-            for (String id : List.of("b", "c", "d", "e")) {
-                driver.sendEvent(id, "sales.order-placed", "k");
-            }
-            List<RouterTestDriver.OutputRecord> dead = driver.read(DLQ);
-            assertThat(dead).extracting(RouterTestDriver.OutputRecord::id).containsExactly("poison");
-            assertThat(dead.get(0).text(REASON)).isEqualTo("lane-overflow");
-            driver.advance(Duration.ofMillis(1));
-            assertThat(driver.readIds(DESTINATION)).containsExactly("b", "c", "d", "e");
-        }
-    }
-
-    /** Lane limits do not apply during an outage, for rows with or without a key. */
-    @Test
-    void destinationOutageDoesNotOverflowLane() {
-        try (RouterTestDriver driver = new RouterTestDriver(new LaneLimits(3, 1 << 20, 10), CONTEXT)) {
+    void rowsWithAndWithoutKeyOutlastDestinationOutage() {
+        try (RouterTestDriver driver = new RouterTestDriver(CONTEXT)) {
             driver.destinations.put(DESTINATION, DestinationStatus.down(DestinationStatus.State.MISSING, "deleted"));
             List<String> keyed = List.of("a", "b", "c", "d", "e", "f");
             List<String> unkeyed = List.of("1", "2", "3", "4", "5", "6");
@@ -279,15 +262,12 @@ class EventRoutingTest {
 
     /** Right after a start, rows can arrive before the first check of their destination. */
     @Test
-    void uncheckedDestinationDoesNotOverflowLane() {
-        try (RouterTestDriver driver = RouterTestDriver.continuing(new LaneLimits(2, 1 << 20, 10), NONE, SALES)) {
+    void rowsWaitForUncheckedDestination() {
+        try (RouterTestDriver driver = RouterTestDriver.continuing(NONE, SALES)) {
             driver.destinations.put(DESTINATION, DestinationStatus.UNKNOWN);
-            driver.sendEvent("poison", "stock.counted", "k");
             for (int i = 1; i <= 5; i++) {
                 driver.sendEvent("e" + i, "sales.order-placed", "k");
             }
-            assertThat(driver.readIds(DLQ)).containsExactly("poison");
-            driver.read("shop.events.retry");
             driver.destinations.put(DESTINATION, DestinationStatus.down(DestinationStatus.State.MISSING, "not there"));
             driver.advance(Duration.ofMillis(10));
             driver.advance(Duration.ofSeconds(12));

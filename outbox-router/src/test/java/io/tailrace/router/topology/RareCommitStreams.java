@@ -8,7 +8,6 @@ import io.tailrace.router.destination.IntakeGate;
 import io.tailrace.router.destination.RejectionTracker;
 import io.tailrace.router.flow.RouterContext;
 import io.tailrace.router.flow.RowPolicies;
-import io.tailrace.router.lane.LaneLimits;
 import io.tailrace.router.metrics.RouterMetrics;
 import io.tailrace.router.routing.DestinationStatus;
 import io.tailrace.router.routing.ReloadableRoutes;
@@ -41,7 +40,7 @@ public final class RareCommitStreams {
                 config.topicNames(),
                 List.of(),
                 new RoutingDecider(new ReloadableRoutes(routes), topic -> DestinationStatus.writable(1 << 20, 1)),
-                RowPolicies.of(config, LaneLimits.DEFAULT),
+                RowPolicies.of(config),
                 metrics,
                 Clock.systemUTC(),
                 channel -> true);

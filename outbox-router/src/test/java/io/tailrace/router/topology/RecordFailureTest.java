@@ -20,7 +20,6 @@ import io.tailrace.router.decode.InputLimits;
 import io.tailrace.router.flow.RouterContext;
 import io.tailrace.router.flow.RowPolicies;
 import io.tailrace.router.flow.TaskRouter;
-import io.tailrace.router.lane.LaneLimits;
 import io.tailrace.router.metrics.RouterMetrics;
 import io.tailrace.router.output.DeadLetterFormat;
 import io.tailrace.router.output.OutgoingRecord;
@@ -195,7 +194,6 @@ class RecordFailureTest {
                 decider,
                 new RowPolicies(
                         new InputLimits(RouterTestDriver.MAX_BYTES),
-                        LaneLimits.DEFAULT,
                         new RecordRedactor(Secrets.NONE, topics, RouterTestDriver.MAX_BYTES, true),
                         new DeadLetterFormat(2 << 20, false)),
                 new RouterMetrics(new SimpleMeterRegistry(), InstantSource.system()),

@@ -15,7 +15,6 @@ import io.tailrace.contract.config.RoutesConfig;
 import io.tailrace.contract.config.RoutesConfig.Rule;
 import io.tailrace.contract.record.RecordKind;
 import io.tailrace.contract.route.OnDeadLetter;
-import io.tailrace.router.lane.LaneLimits;
 import io.tailrace.router.routing.DestinationStatus;
 import java.time.Duration;
 import java.time.Instant;
@@ -103,7 +102,7 @@ class RouterAtomicityTest {
     /** Runs the scenario with a failure at the n-th write. Returns false if the scenario has fewer writes. */
     private static boolean runWithFailureAt(int nthWrite) {
         FaultyStores stores = new FaultyStores();
-        RouterTestDriver driver = new RouterTestDriver(LaneLimits.DEFAULT, ROUTES, RedactConfig.NONE, stores);
+        RouterTestDriver driver = new RouterTestDriver(ROUTES, RedactConfig.NONE, stores);
         stores.throwAtWrite(nthWrite);
         for (Consumer<RouterTestDriver> step : STEPS) {
             OUTPUT_TOPICS.forEach(driver::read);

@@ -17,7 +17,6 @@ import io.tailrace.kafka.client.KafkaHeaders;
 import io.tailrace.router.decode.InputLimits;
 import io.tailrace.router.flow.RouterContext;
 import io.tailrace.router.flow.RowPolicies;
-import io.tailrace.router.lane.LaneLimits;
 import io.tailrace.router.metrics.RouterMetrics;
 import io.tailrace.router.output.DeadLetterFormat;
 import io.tailrace.router.output.RecordRedactor;
@@ -86,51 +85,29 @@ public final class RouterTestDriver implements AutoCloseable {
     private final Map<String, TestOutputTopic<byte[], byte[]>> outputs = new HashMap<>();
 
     public RouterTestDriver(RoutesConfig.Default defaultRoute, RoutesConfig.Rule... rules) {
-        this(LaneLimits.DEFAULT, defaultRoute, rules);
-    }
-
-    RouterTestDriver(LaneLimits limits, RoutesConfig.Default defaultRoute, RoutesConfig.Rule... rules) {
-        this(limits, new RoutesConfig(defaultRoute, List.of(rules)), RedactConfig.NONE);
+        this(new RoutesConfig(defaultRoute, List.of(rules)), RedactConfig.NONE);
     }
 
     /** Returns a router all of whose routes state {@code on-dead-letter: continue}. */
-    static RouterTestDriver continuing(
-            LaneLimits limits, RoutesConfig.Default defaultRoute, RoutesConfig.Rule... rules) {
+    static RouterTestDriver continuing(RoutesConfig.Default defaultRoute, RoutesConfig.Rule... rules) {
         List<RoutesConfig.Rule> all =
                 Stream.of(rules).map(rule -> rule.with(OnDeadLetter.CONTINUE)).toList();
         return new RouterTestDriver(
-                limits, new RoutesConfig(defaultRoute, true, OnDeadLetter.CONTINUE, all), RedactConfig.NONE);
-    }
-
-    static RouterTestDriver continuing(RoutesConfig.Default defaultRoute, RoutesConfig.Rule... rules) {
-        return continuing(LaneLimits.DEFAULT, defaultRoute, rules);
+                new RoutesConfig(defaultRoute, true, OnDeadLetter.CONTINUE, all), RedactConfig.NONE);
     }
 
     RouterTestDriver(RoutesConfig routes, RedactConfig redact) {
-        this(LaneLimits.DEFAULT, routes, redact);
-    }
-
-    private RouterTestDriver(LaneLimits limits, RoutesConfig routes, RedactConfig redact) {
-        this(limits, routes, redact, Stores::persistentKeyValueStore);
+        this(routes, redact, Stores::persistentKeyValueStore);
     }
 
     /** @param stores returns the supplier for a store name */
-    RouterTestDriver(
-            LaneLimits limits,
-            RoutesConfig routes,
-            RedactConfig redact,
-            Function<String, KeyValueBytesStoreSupplier> stores) {
-        this(limits, routes, redact, stores, new InstanceSettings(List.of(SUBSCRIPTION), MAX_BYTES));
+    RouterTestDriver(RoutesConfig routes, RedactConfig redact, Function<String, KeyValueBytesStoreSupplier> stores) {
+        this(routes, redact, stores, new InstanceSettings(List.of(SUBSCRIPTION), MAX_BYTES));
     }
 
     /** Starts with the store contents of a previous router. */
     RouterTestDriver(PreloadedStores previousStores, InstanceSettings instance) {
-        this(
-                LaneLimits.DEFAULT,
-                new RoutesConfig(RoutesConfig.Default.CONTEXT, List.of()),
-                RedactConfig.NONE,
-                previousStores,
-                instance);
+        this(new RoutesConfig(RoutesConfig.Default.CONTEXT, List.of()), RedactConfig.NONE, previousStores, instance);
     }
 
     /**
@@ -141,22 +118,19 @@ public final class RouterTestDriver implements AutoCloseable {
     record InstanceSettings(List<String> subscriptions, int maxBytes) {}
 
     private RouterTestDriver(
-            LaneLimits limits,
             RoutesConfig routes,
             RedactConfig redact,
             Function<String, KeyValueBytesStoreSupplier> stores,
             InstanceSettings instance) {
-        this(limits, routes, redact, stores, instance, ContractCheck.NONE);
+        this(routes, redact, stores, instance, ContractCheck.NONE);
     }
 
     static RouterTestDriver withContracts(RoutesConfig routes, RedactConfig redact, ContractCheck contracts) {
         InstanceSettings instance = new InstanceSettings(List.of(SUBSCRIPTION), MAX_BYTES);
-        return new RouterTestDriver(
-                LaneLimits.DEFAULT, routes, redact, Stores::persistentKeyValueStore, instance, contracts);
+        return new RouterTestDriver(routes, redact, Stores::persistentKeyValueStore, instance, contracts);
     }
 
     private RouterTestDriver(
-            LaneLimits limits,
             RoutesConfig routes,
             RedactConfig redact,
             Function<String, KeyValueBytesStoreSupplier> stores,
@@ -179,8 +153,7 @@ public final class RouterTestDriver implements AutoCloseable {
         metrics = new RouterMetrics(registry, clock);
         boolean scrubs = redact.scrub() == RedactConfig.Scrub.ON_DONE;
         RecordRedactor redaction = new RecordRedactor(redact.secrets(), topics, MAX_BYTES, scrubs);
-        RowPolicies rowRules =
-                new RowPolicies(new InputLimits(instance.maxBytes()), limits, redaction, DEAD_LETTER_FORMAT);
+        RowPolicies rowRules = new RowPolicies(new InputLimits(instance.maxBytes()), redaction, DEAD_LETTER_FORMAT);
         Properties settings = StreamsSettings.of(config);
         RouterContext routerContext = new RouterContext(
                 topics, instance.subscriptions(), decider, rowRules, metrics, clock, any -> canDispatch);

@@ -1,7 +1,6 @@
 package io.tailrace.router.topology;
 
 import static io.tailrace.contract.config.RoutesConfig.Default.CONTEXT;
-import static io.tailrace.contract.header.HeaderName.ATTEMPT;
 import static io.tailrace.contract.header.HeaderName.BEHIND;
 import static io.tailrace.contract.header.HeaderName.CONTROL;
 import static io.tailrace.contract.header.HeaderName.HALTS;
@@ -16,7 +15,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.RecordKind;
-import io.tailrace.router.lane.LaneLimits;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -232,52 +230,6 @@ class StoppedCommandKeyTest {
                     .isEmpty();
             driver.sendControl("cancel", "dead", "k", 1, "1:10", null);
             assertThat(driver.readIds(REDELIVERY)).containsExactly("b");
-        }
-    }
-
-    @Test
-    void fullStoppedLaneRejectsNewRowsThroughExecutor() {
-        try (RouterTestDriver driver = new RouterTestDriver(new LaneLimits(3, 1 << 20, 10), CONTEXT)) {
-            replyDead(driver, "dead", 1, "1:10");
-            replyBlocked(driver, "b", "1:11", "dead");
-            replyBlocked(driver, "c", "1:12", "dead");
-            replyBlocked(driver, "d", "1:13", "dead");
-            List<RouterTestDriver.OutputRecord> rejected = driver.read(REDELIVERY);
-            assertThat(rejected).extracting(RouterTestDriver.OutputRecord::id).containsExactly("d");
-            assertThat(rejected.get(0).text(KIND)).isEqualTo("bury");
-            assertThat(rejected.get(0).text(REASON)).isEqualTo("lane-overflow");
-            assertThat(rejected.get(0).text(PLACE)).isEqualTo("1:13");
-            assertThat(rejected.get(0).value()).isEqualTo("payload of d");
-            replyDead(driver, "d", 2, "1:13");
-            driver.read(DLQ);
-            driver.sendControl("skip", "dead", "k", 2, "1:10", null);
-            assertThat(driver.readIds(REDELIVERY)).containsExactly("b");
-            driver.reply(RecordKind.DONE, "b", "k", 1, "1:11", Map.of());
-            driver.reply(RecordKind.DONE, "c", "k", 1, "1:12", Map.of());
-            replyBlocked(driver, "e", "1:14", "d");
-            assertThat(driver.readIds(REDELIVERY))
-                    .as("the overflowed row also stops the key")
-                    .containsExactly("c");
-        }
-    }
-
-    /**
-     * While the head is still retried, an arriving row that would stop its key is rejected. For any other row, the head
-     * is rejected.
-     */
-    @Test
-    void arrivingRowDeterminesWhichRowOverflows() {
-        try (RouterTestDriver driver = new RouterTestDriver(new LaneLimits(2, 1 << 20, 10), CONTEXT)) {
-            driver.reply(RecordKind.FAILED, "a", "k", 1, "1:10", Map.of(WAIT, "600000", ATTEMPT, "1"));
-            replyBlocked(driver, "b", "1:11", "a");
-            driver.reply(RecordKind.BEHIND, "c", "k", 1, "1:12", Map.of(BEHIND, "a", HALTS, "true"));
-            assertThat(driver.readIds(REDELIVERY)).containsExactly("c");
-            replyDead(driver, "c", 2, "1:12");
-            assertThat(driver.readIds(REDELIVERY))
-                    .as("the head keeps its attempts")
-                    .isEmpty();
-            replyBlocked(driver, "d", "1:13", "a");
-            assertThat(driver.readIds(REDELIVERY)).containsExactly("a");
         }
     }
 

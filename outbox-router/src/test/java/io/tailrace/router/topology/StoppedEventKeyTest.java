@@ -13,8 +13,6 @@ import io.tailrace.contract.config.RoutesConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.RecordKind;
-import io.tailrace.contract.route.OnDeadLetter;
-import io.tailrace.router.lane.LaneLimits;
 import io.tailrace.router.routing.DestinationStatus;
 import java.time.Duration;
 import java.util.List;
@@ -128,91 +126,6 @@ class StoppedEventKeyTest {
                     .containsExactly("shop.events.retry-0@0");
             assertThat(deadLetters.get(0).text(HeaderName.STAGE)).isEqualTo("control");
             assertThat(deadLetters.get(0).text(HeaderName.ERROR_MESSAGE)).contains("'forget'");
-        }
-    }
-
-    @Test
-    void fullStoppedLaneDeadLettersNewRows() {
-        try (RouterTestDriver driver =
-                new RouterTestDriver(new LaneLimits(2, 1 << 20, 10), RoutesConfig.Default.NONE, LEDGER)) {
-            sendOversizedEvent(driver);
-            driver.sendEvent("second", "ledger.posted", "k");
-            driver.read(DLQ);
-            driver.sendEvent("third", "ledger.posted", "k");
-            List<RouterTestDriver.OutputRecord> overflowed = driver.read(DLQ);
-            assertThat(overflowed).extracting(RouterTestDriver.OutputRecord::id).containsExactly("third");
-            assertThat(overflowed.get(0).text(REASON)).isEqualTo("lane-overflow");
-
-            driver.pipe(driver.topics.retry("events"), replay("poison", "ledger.posted", "1:0"), "k", "mended");
-            assertThat(driver.readIds(DESTINATION)).containsExactly("poison", "second");
-
-            driver.sendEvent("fourth", "ledger.posted", "k");
-            assertThat(driver.readIds(DESTINATION))
-                    .as("the overflowed row also stops the key")
-                    .isEmpty();
-            driver.pipe(
-                    driver.topics.retry("events"), replay("third", "ledger.posted", "1:2"), "k", "payload of third");
-            List<RouterTestDriver.OutputRecord> out = driver.read(DESTINATION);
-            assertThat(out)
-                    .extracting(RouterTestDriver.OutputRecord::value)
-                    .containsExactly("payload of third", "payload of fourth");
-            assertThat(out.get(0).headers().text(LATE)).isEmpty();
-        }
-    }
-
-    /** The payload is kept only in the dead letter. */
-    @Test
-    void payloadOfStoppedRowDoesNotCountTowardLaneLimit() {
-        try (RouterTestDriver driver =
-                new RouterTestDriver(new LaneLimits(10, 2_000, 10), RoutesConfig.Default.NONE, LEDGER)) {
-            driver.destinations.put(DESTINATION, DestinationStatus.writable(100, 1));
-            driver.pipe(
-                    driver.topics.rawEvents(),
-                    RouterTestDriver.rawHeaders("poison", "ledger.posted", "k", RecordKind.EVENT),
-                    "k",
-                    "x".repeat(10_000));
-            driver.destinations.clear();
-            driver.sendEvent("second", "ledger.posted", "k");
-            assertThat(driver.readIds(DLQ)).containsExactly("poison");
-            driver.pipe(driver.topics.retry("events"), control("skip", "poison", "1:0"), "k", null);
-            assertThat(driver.readIds(DESTINATION)).containsExactly("second");
-        }
-    }
-
-    /** Rows of one key can match different rules. The head's own rule decides whether its dead letter stops the key. */
-    @Test
-    void overflowedHeadStopsKeyAccordingToItsRule() {
-        RoutesConfig.Rule nowhere = new RoutesConfig.Rule("shop.*", "{name}").with(OnDeadLetter.HALT_KEY);
-        try (RouterTestDriver driver = new RouterTestDriver(
-                new LaneLimits(2, 1 << 20, 10),
-                RoutesConfig.Default.NONE,
-                SALES.with(OnDeadLetter.CONTINUE),
-                nowhere)) {
-            driver.sendEvent("poison", "shop.commands", "k");
-            driver.sendEvent("second", "sales.placed", "k");
-            driver.sendEvent("third", "sales.placed", "k");
-            List<RouterTestDriver.OutputRecord> dead = driver.read(DLQ);
-            assertThat(dead).extracting(RouterTestDriver.OutputRecord::id).containsExactly("poison");
-            assertThat(dead.get(0).text(REASON)).isEqualTo("lane-overflow");
-            driver.advance(Duration.ofDays(1));
-            assertThat(driver.readIds("shop.events.sales")).isEmpty();
-            driver.pipe(driver.topics.retry("events"), control("skip", "poison", "1:0"), "k", null);
-            assertThat(driver.readIds("shop.events.sales")).containsExactly("second", "third");
-        }
-    }
-
-    @Test
-    void destinationOutageDoesNotOverflowLaneUnderStopRule() {
-        try (RouterTestDriver driver =
-                new RouterTestDriver(new LaneLimits(2, 1 << 20, 10), RoutesConfig.Default.NONE, LEDGER)) {
-            driver.destinations.put(DESTINATION, DestinationStatus.down(DestinationStatus.State.FORBIDDEN, "no"));
-            List<String> ids = List.of("a", "b", "c", "d", "e");
-            ids.forEach(id -> driver.sendEvent(id, "ledger.posted", "k"));
-            driver.advance(Duration.ofHours(1));
-            driver.destinations.clear();
-            driver.advance(Duration.ofMinutes(5));
-            assertThat(driver.readIds(DLQ)).isEmpty();
-            assertThat(driver.readIds(DESTINATION)).containsExactlyElementsOf(ids);
         }
     }
 

@@ -8,7 +8,6 @@ import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.RecordKind;
 import io.tailrace.contract.route.OnDeadLetter;
-import io.tailrace.router.lane.LaneLimits;
 import io.tailrace.router.routing.DestinationStatus;
 import java.time.Duration;
 import java.util.List;
@@ -103,7 +102,7 @@ class StoreReadsTest {
     }
 
     private RouterTestDriver start() {
-        RouterTestDriver driver = new RouterTestDriver(LaneLimits.DEFAULT, CONTINUING, RedactConfig.NONE, stores);
+        RouterTestDriver driver = new RouterTestDriver(CONTINUING, RedactConfig.NONE, stores);
         driver.destinations.put(STOCK, DestinationStatus.down(DestinationStatus.State.MISSING, "deleted"));
         return driver;
     }

@@ -29,7 +29,7 @@ public enum Reason {
     REJECTED,
     /** The payload cannot be deserialized to the handler's type. */
     PAYLOAD_UNREADABLE,
-    /** The key's waiting rows exceed the row or byte limit of a lane. */
+    /** The key's waiting rows exceeded a limit that releases up to 0.8 had. Their dead letters keep this reason. */
     LANE_OVERFLOW,
     /** Processing threw an unexpected exception, either on arrival or when the row became due. */
     TIMER_ERROR,

@@ -16,8 +16,7 @@ public record StoredRow(
         int waits,
         @Nullable Reason rejectReason,
         RawRecord record,
-        long waitingSince,
-        boolean failed) {
+        long waitingSince) {
 
     private static final int NO_REASON = 0;
 
@@ -30,8 +29,7 @@ public record StoredRow(
                 in.readVarint(),
                 in.readByte() == NO_REASON ? null : Reason.of(in.readString()).orElse(Reason.MALFORMED),
                 RawRecord.read(in),
-                in.isAtEnd() ? 0 : in.readVarlong(),
-                !in.isAtEnd() && in.readByte() == 1);
+                in.isAtEnd() ? 0 : in.readVarlong());
     }
 
     public Bytes toBytes() {
@@ -47,9 +45,10 @@ public record StoredRow(
             out.writeByte(1).writeString(rejectReason.text());
         }
         record.writeTo(out);
-        if (waitingSince != 0 || failed) {
-            // These fields are optional, and rows that older releases stored end before them.
-            out.writeVarlong(waitingSince).writeByte(failed ? 1 : 0);
+        if (waitingSince != 0) {
+            // This field is optional, and rows that older releases stored end before it. Up to release 0.8, a byte
+            // follows.
+            out.writeVarlong(waitingSince);
         }
         return out.toBytes();
     }

@@ -22,7 +22,6 @@ import io.tailrace.kafka.subscription.Enrollments;
 import io.tailrace.router.decode.InputLimits;
 import io.tailrace.router.flow.RouterContext;
 import io.tailrace.router.flow.RowPolicies;
-import io.tailrace.router.lane.LaneLimits;
 import io.tailrace.router.metrics.RouterMetrics;
 import io.tailrace.router.output.DeadLetterFormat;
 import io.tailrace.router.output.RecordRedactor;
@@ -98,14 +97,6 @@ public final class SimulatedRouter implements AutoCloseable {
 
     private static final RetryPolicy RETRY = new RetryPolicy(Duration.ofSeconds(10), Duration.ofSeconds(300), 5);
 
-    /**
-     * Settings that an operator may change at a restart.
-     *
-     * @param laneRows maximum number of rows in a lane
-     * @param maxMessageBytes {@code topics.max-message-bytes}
-     */
-    public record RouterOptions(int laneRows, int maxMessageBytes) {}
-
     /** A record that the router has read or written. */
     public record TopicRecord(
             String topic, @Nullable Bytes key, @Nullable Bytes value, Headers headers) {
@@ -133,19 +124,19 @@ public final class SimulatedRouter implements AutoCloseable {
     private final ReloadableRoutes routes;
     private final Path directory;
     private final SimulatedStores stores;
-    private RouterOptions options;
+    private int maxMessageBytes;
     private List<String> subscriptions = List.of(SUBSCRIPTION);
     private Properties settings = new Properties();
     private @Nullable TopologyTestDriver driver;
     private SimulatedStores.@Nullable DirectorySnapshot staleDirectory;
 
     /** @param directory state directory for this router alone */
-    public SimulatedRouter(MutableClock clock, SimulatedBroker broker, Path directory, RouterOptions options) {
+    public SimulatedRouter(MutableClock clock, SimulatedBroker broker, Path directory, int maxMessageBytes) {
         this(
                 clock,
                 broker,
                 directory,
-                options,
+                maxMessageBytes,
                 new SimulatedContracts(),
                 new ReloadableRoutes(compile(new RoutesConfig(RoutesConfig.Default.CONTEXT, List.of()))));
     }
@@ -154,7 +145,7 @@ public final class SimulatedRouter implements AutoCloseable {
             MutableClock clock,
             SimulatedBroker broker,
             Path directory,
-            RouterOptions options,
+            int maxMessageBytes,
             SimulatedContracts contracts,
             ReloadableRoutes routes) {
         this.contracts = contracts;
@@ -163,12 +154,13 @@ public final class SimulatedRouter implements AutoCloseable {
         this.broker = broker;
         this.directory = directory;
         this.stores = new SimulatedStores(clock::millis);
-        this.options = options;
+        this.maxMessageBytes = maxMessageBytes;
     }
 
     /** Returns the empty task of an added partition, which shares this task's routes and contracts. */
     public SimulatedRouter newTask(int partition) {
-        return new SimulatedRouter(clock, broker, directory.resolve("task-" + partition), options, contracts, routes);
+        return new SimulatedRouter(
+                clock, broker, directory.resolve("task-" + partition), maxMessageBytes, contracts, routes);
     }
 
     /** Whether the task is stopped and has no waiting rows, so that no timer of it can fire. */
@@ -259,16 +251,16 @@ public final class SimulatedRouter implements AutoCloseable {
     }
 
     /** Stops the router between two transactions. It starts with the given settings on its next use. */
-    public void restart(RouterOptions next) {
+    public void restart(int next) {
         close();
         broker.onRouterRestart();
-        options = next;
+        maxMessageBytes = next;
     }
 
     /** Deletes the subscription's state, as a router without it does on request, and then configures it again. */
     public void forgetSubscription() {
         subscriptions = List.of();
-        restart(options);
+        restart(maxMessageBytes);
         Headers request = Headers.builder()
                 .put(HeaderName.KIND, RecordKind.CONTROL.text())
                 .put(HeaderName.CONTROL, ControlAction.FORGET.text())
@@ -276,16 +268,16 @@ public final class SimulatedRouter implements AutoCloseable {
                 .build();
         process(new TopicRecord(TOPICS.retry(Topics.EVENTS), Bytes.utf8("forget"), null, request), 0);
         subscriptions = List.of(SUBSCRIPTION);
-        restart(options);
+        restart(maxMessageBytes);
     }
 
-    public RouterOptions options() {
-        return options;
+    public int maxMessageBytes() {
+        return maxMessageBytes;
     }
 
     /** Hands the task to another instance and keeps a snapshot of the old instance's state directory. */
     public void moveToOtherInstance() {
-        restart(options);
+        restart(maxMessageBytes);
         staleDirectory = stores.snapshot();
     }
 
@@ -293,7 +285,7 @@ public final class SimulatedRouter implements AutoCloseable {
     public void moveBack() {
         SimulatedStores.DirectorySnapshot previous = staleDirectory;
         if (previous != null) {
-            restart(options);
+            restart(maxMessageBytes);
             configure();
             long age = clock.millis() - previous.timeMillis();
             long tombstones = longSetting(
@@ -380,10 +372,9 @@ public final class SimulatedRouter implements AutoCloseable {
                 contracts.newCheck(METRICS, clock),
                 new Subscribers(topics.namespace(), List.of(), () -> ENROLLED));
         RowPolicies rules = new RowPolicies(
-                new InputLimits(options.maxMessageBytes()),
-                new LaneLimits(options.laneRows(), 1 << 30, 1_000),
-                new RecordRedactor(RedactConfig.NONE.secrets(), topics, options.maxMessageBytes(), false),
-                new DeadLetterFormat(options.maxMessageBytes() + TopicsConfig.OVERHEAD_BYTES, false));
+                new InputLimits(maxMessageBytes),
+                new RecordRedactor(RedactConfig.NONE.secrets(), topics, maxMessageBytes, false),
+                new DeadLetterFormat(maxMessageBytes + TopicsConfig.OVERHEAD_BYTES, false));
         RouterContext routerContext =
                 new RouterContext(topics, subscriptions, decider, rules, METRICS, clock, any -> true);
         return new TopologyTestDriver(RouterTopology.build(routerContext, stores), settings, Instant.ofEpochMilli(0));
@@ -439,7 +430,7 @@ public final class SimulatedRouter implements AutoCloseable {
                                         "replication", 1,
                                         "min-insync-replicas", 1,
                                         "raw-retention", "14d",
-                                        "max-message-bytes", options.maxMessageBytes()),
+                                        "max-message-bytes", maxMessageBytes),
                         "engine", Map.of("poll-interval", "10ms", "max-batch-size", 4096, "max-queue-size", 32768),
                         "executor", Map.of("workers", 4, "stop-timeout", "10s", "on-missing-handler", "dead"),
                         "http", Map.of("enabled", false, "port", 0)))

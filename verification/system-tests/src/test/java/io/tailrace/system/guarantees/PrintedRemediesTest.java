@@ -383,7 +383,7 @@ class PrintedRemediesTest {
     }
 
     private static byte[] with(StoredRow row, RawRecord record) {
-        return new StoredRow(row.prefix(), row.revision(), row.notBefore(), row.attempts(), 0, null, record, 0, false)
+        return new StoredRow(row.prefix(), row.revision(), row.notBefore(), row.attempts(), 0, null, record, 0)
                 .toBytes()
                 .array();
     }

@@ -67,15 +67,6 @@ final class InvariantChecker {
         }
     }
 
-    /** Checks that a lane overflow does not reject a row that never failed. */
-    void checkRejection(ModelRow row, Reason reason) {
-        boolean mustSurvive = row.failures == 0 && !hasFailedOver && !row.key.startsWith("h");
-        if (mustSurvive && reason == Reason.LANE_OVERFLOW) {
-            throw new GuaranteeViolation(
-                    Guarantee.NO_ATTEMPT_WITHOUT_FAILURE, "%s never failed and is dead: %s".formatted(row, reason));
-        }
-    }
-
     void recordDeadLetter(TopicRecord letter) {
         Bytes key = letter.key();
         String id = letter.topic() + " " + (key == null ? "" : key.utf8());

@@ -103,11 +103,10 @@ final class ScenarioGenerator {
             steps.addAll(List.of(
                     new SimulationStep.Work(), new SimulationStep.Pass(TIMES.get(1)), new SimulationStep.Work()));
         }
-        int laneRows = random.nextInt(3) == 0 ? 3 : 1_000;
         for (int left = hasDowntimes ? 1 + random.nextInt(2) : 0; left > 0; left--) {
             steps.addAll(1 + random.nextInt(steps.size()), downtime(hasCommands, hasEvents));
         }
-        return new SimulationScenario(laneRows, steps);
+        return new SimulationScenario(steps);
     }
 
     /** It matters most to a key whose rows wait, are unread, and are not yet published. */

@@ -72,9 +72,9 @@ final class ScenarioRunner implements AutoCloseable {
             for (int from = 0; from < shortest.steps().size(); ) {
                 List<SimulationStep> fewer = new ArrayList<>(shortest.steps());
                 fewer.subList(from, Math.min(from + size, fewer.size())).clear();
-                GuaranteeViolation violation = run(shortest.withSteps(fewer));
+                GuaranteeViolation violation = run(new SimulationScenario(fewer));
                 if (violation != null && violation.guarantee() == guarantee) {
-                    shortest = shortest.withSteps(fewer);
+                    shortest = new SimulationScenario(fewer);
                     isShorter = true;
                 } else {
                     from += size;

@@ -234,7 +234,6 @@ final class SimulatedExecutor {
         ModelRow row = row(head.row().id());
         if (head.row().rejected()) {
             Reason reason = head.headers().reason().orElse(Reason.MALFORMED);
-            world.checker().checkRejection(row, reason);
             return markDead(connection, head, claim, 0, reason);
         }
         boolean isPaused = world.application().isPaused(claim.name());

@@ -10,7 +10,6 @@ import io.tailrace.contract.record.RecordKind;
 import io.tailrace.operations.upkeep.OverdueCommands;
 import io.tailrace.router.topology.SimulatedBroker;
 import io.tailrace.router.topology.SimulatedRouter;
-import io.tailrace.router.topology.SimulatedRouter.RouterOptions;
 import io.tailrace.router.topology.SimulatedRouter.TopicRecord;
 import io.tailrace.system.simulation.GuaranteeViolation.Guarantee;
 import io.tailrace.system.simulation.SimulationStep.Execute.End;
@@ -79,8 +78,7 @@ final class SimulatedPipeline implements AutoCloseable {
     /** @param directory the router's state directory */
     SimulatedPipeline(SimulationScenario scenario, SimulatedSessions sessions, Path directory) {
         this.sessions = sessions;
-        SimulatedRouter router = new SimulatedRouter(
-                routerClock, broker, directory, new RouterOptions(scenario.laneRows(), MAX_MESSAGE_BYTES));
+        SimulatedRouter router = new SimulatedRouter(routerClock, broker, directory, MAX_MESSAGE_BYTES);
         this.tasks = new SimulatedTasks(router, this::write);
         this.publication = new SimulatedPublication(sessions.observer(), sessions.owner());
         this.engine = new SimulatedEngine(publication::skips);
@@ -221,7 +219,7 @@ final class SimulatedPipeline implements AutoCloseable {
     }
 
     void lowerMessageLimit() {
-        tasks.forEach(task -> task.restart(new RouterOptions(task.options().laneRows(), LOWERED_BYTES)));
+        tasks.forEach(task -> task.restart(LOWERED_BYTES));
     }
 
     int execute(int records, End end) throws SQLException {

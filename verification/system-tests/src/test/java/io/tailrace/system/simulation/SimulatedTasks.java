@@ -146,7 +146,7 @@ final class SimulatedTasks {
     }
 
     void restart() {
-        tasks.forEach(task -> task.restart(task.options()));
+        tasks.forEach(task -> task.restart(task.maxMessageBytes()));
     }
 
     /** Splits each task, and writes the unread replies again by the new count. */

@@ -11,23 +11,17 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * A sequence of simulation steps and the router settings to run them with.
+ * A sequence of simulation steps.
  *
  * <p>The text form has one step per line: the record's name and its values, as in {@code Command c1 k1 PT0S F}. An
  * empty string is written as {@code -}.
- *
- * @param laneRows maximum number of rows in a lane
  */
-record SimulationScenario(int laneRows, List<SimulationStep> steps) {
+record SimulationScenario(List<SimulationStep> steps) {
 
     private static final String EMPTY = "-";
 
     SimulationScenario {
         steps = List.copyOf(steps);
-    }
-
-    SimulationScenario withSteps(List<SimulationStep> newSteps) {
-        return new SimulationScenario(laneRows, newSteps);
     }
 
     long count(Class<? extends SimulationStep> kind) {
@@ -36,12 +30,11 @@ record SimulationScenario(int laneRows, List<SimulationStep> steps) {
 
     /** Parses the output of {@link #toString()}. */
     static SimulationScenario parse(String text) {
-        List<String> lines =
-                text.lines().map(String::strip).filter(line -> !line.isEmpty()).toList();
-        String[] setup = lines.get(0).split(" ", -1);
-        return new SimulationScenario(
-                Integer.parseInt(setup[1]),
-                lines.stream().skip(1).map(SimulationScenario::parseStep).toList());
+        return new SimulationScenario(text.lines()
+                .map(String::strip)
+                .filter(line -> !line.isEmpty())
+                .map(SimulationScenario::parseStep)
+                .toList());
     }
 
     private static SimulationStep parseStep(String line) {
@@ -83,9 +76,7 @@ record SimulationScenario(int laneRows, List<SimulationStep> steps) {
 
     @Override
     public String toString() {
-        String setup = "lanes " + laneRows;
-        return Stream.concat(Stream.of(setup), steps.stream().map(SimulationScenario::format))
-                .collect(Collectors.joining("\n"));
+        return steps.stream().map(SimulationScenario::format).collect(Collectors.joining("\n"));
     }
 
     private static String format(SimulationStep step) {
