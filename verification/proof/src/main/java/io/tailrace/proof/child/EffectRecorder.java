@@ -16,7 +16,10 @@ public final class EffectRecorder {
     public static final String COMMAND = "record-effect";
     public static final String SUBSCRIPTION = "effects";
 
-    /** {@code handler} is {@link #COMMAND} or {@link #SUBSCRIPTION}. No constraint keeps a repeated effect out. */
+    /** Is deployed while the cluster runs, and takes the same events. */
+    public static final String ADDED_SUBSCRIPTION = "added";
+
+    /** {@code handler} is {@link #COMMAND} or a subscription. No constraint keeps a repeated effect out. */
     public static final String CREATE_TABLE = "CREATE TABLE effect (seq bigserial PRIMARY KEY, handler text, id uuid,"
             + " ran_at timestamptz DEFAULT clock_timestamp())";
 
@@ -47,6 +50,20 @@ public final class EffectRecorder {
         @Override
         public Result handle(EventContext event) throws SQLException {
             return insertEffect(SUBSCRIPTION, event);
+        }
+    }
+
+    /** Public because {@link java.util.ServiceLoader} instantiates it. */
+    public static final class OfAddedSubscription implements EventHandler {
+
+        @Override
+        public String subscription() {
+            return ADDED_SUBSCRIPTION;
+        }
+
+        @Override
+        public Result handle(EventContext event) throws SQLException {
+            return insertEffect(ADDED_SUBSCRIPTION, event);
         }
     }
 

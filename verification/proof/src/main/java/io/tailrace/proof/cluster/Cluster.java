@@ -52,15 +52,14 @@ final class Cluster implements AutoCloseable {
     /** A broker's exit code. The parts exit with 0. */
     private static final int EXIT_AFTER_SIGTERM = 143;
 
-    /** Only addresses, names, the subscription and a route. Everything else has its default. */
+    /** Only addresses, names, the subscriptions and a route. Everything else has its default. */
     private static final String CONFIG = """
             namespace: %1$s
             source: {host: 127.0.0.1, port: %2$s, database: %1$s, user: postgres, sslmode: disable}
             kafka: {bootstrap-servers: '%3$s'}
-            subscriptions:
-              %4$s: {events: [%5$s]}
-            router: {instance-id: %6$s, state-directory: '%7$s', routes: {rules: [%9$s]}}
-            http: {port: %8$s}
+            subscriptions: {%4$s}
+            router: {instance-id: %5$s, state-directory: '%6$s', routes: {rules: [%8$s]}}
+            http: {port: %7$s}
             """;
 
     final Path directory;
@@ -75,6 +74,8 @@ final class Cluster implements AutoCloseable {
     private final BooleanSupplier cancelled;
     private final String commandLine;
     private final String classPath;
+    private String routeRule = "";
+    private boolean hasAddedSubscription;
 
     /** Starts PostgreSQL only. */
     Cluster(Path directory, String commandLine, Consumer<String> progress, BooleanSupplier cancelled)
@@ -101,7 +102,7 @@ final class Cluster implements AutoCloseable {
         BrokerCluster.NODES.forEach(brokers::start);
         postgres.createDatabase(DATABASE);
         sql.execute(EffectRecorder.CREATE_TABLE);
-        writeConfigFiles("");
+        writeConfigFiles();
         if (runVerb("db", "migrate") != 0) {
             throw new ProofAbortedException("tailrace db migrate failed; see " + logFile("db"));
         }
@@ -110,12 +111,29 @@ final class Cluster implements AutoCloseable {
 
     /** Adds a route to the parts' files, which the routers then reload, each in its own time. */
     void changeRoute() throws IOException {
-        writeConfigFiles("{pattern: '%s.*', topic: %s}".formatted(CONTEXTS.get(1), NEW_DESTINATION));
+        routeRule = "{pattern: '%s.*', topic: %s}".formatted(CONTEXTS.get(1), NEW_DESTINATION);
+        writeConfigFiles();
     }
 
-    /** Runs a verb with the parts' configuration, and returns its exit code. Its log is named after the verb. */
+    /** Deploys a second subscription to the executors, one after the other. The routers run on, and their files omit it. */
+    void addSubscription() throws IOException {
+        hasAddedSubscription = true;
+        declareHandlers();
+        writeConfigFiles();
+        for (PartProcess executor : instances("executor")) {
+            stop(executor.release(), executor.name);
+            executor.start();
+            await(executor.name + " to be ready", executor::isReady);
+        }
+    }
+
+    boolean hasAddedSubscription() {
+        return hasAddedSubscription;
+    }
+
+    /** Runs a verb with an executor's configuration, and returns its exit code. Its log is named after the verb. */
     int runVerb(String... verb) {
-        return launchVerb(verb[0], List.of(verb), parts.get(0)).awaitExit(TIMEOUT);
+        return launchVerb(verb[0], List.of(verb), parts.getLast()).awaitExit(TIMEOUT);
     }
 
     List<PartProcess> instances(String part) {
@@ -184,23 +202,28 @@ final class Cluster implements AutoCloseable {
         }
     }
 
-    private void writeConfigFiles(String rule) throws IOException {
+    private void writeConfigFiles() throws IOException {
         for (PartProcess part : parts) {
-            Files.writeString(configFile(part), config(part, rule));
+            Files.writeString(configFile(part), config(part));
         }
     }
 
-    private String config(PartProcess part, String rule) {
+    private String config(PartProcess part) {
+        String events = CONTEXTS.stream().map("'%s.*'"::formatted).collect(Collectors.joining(", "));
+        Stream<String> subscriptions = hasAddedSubscription && part.part.equals("executor")
+                ? Stream.of(EffectRecorder.SUBSCRIPTION, EffectRecorder.ADDED_SUBSCRIPTION)
+                : Stream.of(EffectRecorder.SUBSCRIPTION);
         return CONFIG.formatted(
                 DATABASE,
                 postgres.port(),
                 brokers.bootstrapServers(),
-                EffectRecorder.SUBSCRIPTION,
-                CONTEXTS.stream().map("'%s.*'"::formatted).collect(Collectors.joining(", ")),
+                subscriptions
+                        .map(name -> "%s: {events: [%s]}".formatted(name, events))
+                        .collect(Collectors.joining(", ")),
                 part.name,
                 directory.resolve(part.name).toString().replace("'", "''"),
                 part.httpPort,
-                rule);
+                routeRule);
     }
 
     private Path configFile(PartProcess part) {
@@ -212,7 +235,10 @@ final class Cluster implements AutoCloseable {
         Path entry = directory.resolve("handlers");
         Path services = Files.createDirectories(entry.resolve("META-INF/services"));
         Files.writeString(services.resolve(CommandHandler.class.getName()), EffectRecorder.OfCommand.class.getName());
-        Files.writeString(services.resolve(EventHandler.class.getName()), EffectRecorder.OfEvent.class.getName());
+        Files.writeString(
+                services.resolve(EventHandler.class.getName()),
+                EffectRecorder.OfEvent.class.getName()
+                        + (hasAddedSubscription ? "\n" + EffectRecorder.OfAddedSubscription.class.getName() : ""));
         return entry;
     }
 

@@ -31,7 +31,10 @@ record ClusterChecker(Cluster cluster, List<ClusterLoad.Written> written) {
         result.put("events", events.values().stream().mapToInt(List::size).sum());
         result.put("commandEffects", commands.size());
         result.put("subscriptionEffects", subscription.size());
+        List<String> added = effects(EffectRecorder.ADDED_SUBSCRIPTION);
+        result.put("addedSubscriptionEffects", added.size());
         result.addViolations(compare("event", written, events)
+                .plus(compare("added subscription", cluster.hasAddedSubscription() ? written : List.of(), added))
                 .plus(compare("command", written, commands))
                 .plus(compare("subscription", written, subscription)));
         result.addUnexpectedAttempts(attempts());

@@ -66,7 +66,22 @@ final class ClusterFaults {
         measure("change-route", true);
     }
 
+    /** Makes the routers read one more topic than their standby tasks have known. */
+    private void addSubscription() throws IOException, SQLException {
+        cluster.log("adding a subscription");
+        cluster.addSubscription();
+        cluster.await(
+                "the routers to read its replies",
+                () -> kafka.doRoutersRead(Cluster.TOPICS.retry(EffectRecorder.ADDED_SUBSCRIPTION)));
+        awaitWhole();
+        load.awaitAddedSubscription();
+        measure("add-subscription", true);
+    }
+
     void inject(ClusterFault fault) throws IOException, SQLException {
+        if (fault.target == Target.ROUTER && !cluster.hasAddedSubscription()) {
+            addSubscription();
+        }
         if (fault.action == Action.KILL_IN_REBALANCE) {
             killInRebalance(fault);
             return;

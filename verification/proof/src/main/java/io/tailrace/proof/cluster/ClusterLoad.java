@@ -104,6 +104,19 @@ final class ClusterLoad implements AutoCloseable {
 
     void awaitAll() throws SQLException {
         awaitArrival(written.size());
+        if (cluster.hasAddedSubscription()) {
+            awaitAddedSubscription();
+        }
+    }
+
+    /** Waits until it has handled as many events as are committed now. Its delays are not measured. */
+    void awaitAddedSubscription() throws SQLException {
+        int count = written.size();
+        String query = "SELECT count(DISTINCT id) FROM effect WHERE handler = '%s'"
+                .formatted(EffectRecorder.ADDED_SUBSCRIPTION);
+        cluster.await(
+                "the added subscription to handle " + count + " events",
+                () -> SqlRunner.list(reader, query, row -> row.getLong(1)).getFirst() >= count);
     }
 
     /** Returns the committed transactions in their order. */
@@ -140,7 +153,7 @@ final class ClusterLoad implements AutoCloseable {
         }
         // By id, which ascends: effects do not become visible in the order of their own numbers.
         String query = "SELECT handler, id, (extract(epoch FROM ran_at) * 1000)::bigint FROM effect WHERE id >= '"
-                + written.get(arrived).id() + "' ORDER BY seq";
+                + written.get(arrived).id() + "' AND handler <> '" + EffectRecorder.ADDED_SUBSCRIPTION + "' ORDER BY seq";
         for (Effect effect :
                 SqlRunner.list(reader, query, row -> new Effect(row.getString(1), row.getString(2), row.getLong(3)))) {
             (effect.handler().equals(EffectRecorder.COMMAND) ? commands : subscription)

@@ -53,6 +53,12 @@ final class KafkaView implements AutoCloseable {
                 .allMatch(group -> group.groupState() == GroupState.STABLE && owners(group) == 2));
     }
 
+    boolean doRoutersRead(String topic) {
+        return holds(() -> describe(ROUTERS).members().stream()
+                .flatMap(member -> member.assignment().topicPartitions().stream())
+                .anyMatch(partition -> partition.topic().equals(topic)));
+    }
+
     /** How far a second member has come in joining a group. */
     enum Joining {
         NOT_YET,
