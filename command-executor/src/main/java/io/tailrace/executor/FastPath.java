@@ -371,9 +371,8 @@ public final class FastPath implements AutoCloseable {
             boolean autoCommit = connection.getAutoCommit();
             try {
                 connection.setAutoCommit(false);
-                // JDBC's setter would change the session, which a pooler shares. The second mode makes the statement
-                // fail
-                // in a transaction that the caller has begun.
+                // JDBC's setter would change the session, which a pooler shares. The second mode makes the
+                // statement fail in a transaction that the caller has begun.
                 Sql.run(connection, "SET TRANSACTION ISOLATION LEVEL READ COMMITTED, NOT DEFERRABLE");
                 return work.apply(connection);
             } finally {

@@ -72,7 +72,7 @@ public record RawRecord(
         return new RawRecord(topic, partition, offset, key, null, newHeaders);
     }
 
-    /** The size of key, value and headers, as counted toward the lane limits. */
+    /** The size of key, value and headers. */
     public int sizeInBytes() {
         return (key == null ? 0 : key.length()) + (value == null ? 0 : value.length()) + headers.sizeInBytes();
     }

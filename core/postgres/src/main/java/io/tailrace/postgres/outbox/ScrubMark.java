@@ -62,7 +62,7 @@ public final class ScrubMark {
                 .formatted(names.qualified(names.outbox()), IS_MARKED);
     }
 
-    /** Notes that this release's engine has started. Executors of the last release may still run for a while. */
+    /** Notes that this release's engine has started. Executors of release 0.7 may have run beside an engine of 0.8. */
     public static void endUnmarkedScrubs(Connection connection, TableNames names) throws SQLException {
         String table = names.qualified("unmarked_scrubs");
         if (Sql.isTrue(connection, "SELECT has_table_privilege(to_regclass(?)::oid, 'UPDATE') IS TRUE", table)) {
