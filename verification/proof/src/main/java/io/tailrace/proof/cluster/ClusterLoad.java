@@ -153,7 +153,8 @@ final class ClusterLoad implements AutoCloseable {
         }
         // By id, which ascends: effects do not become visible in the order of their own numbers.
         String query = "SELECT handler, id, (extract(epoch FROM ran_at) * 1000)::bigint FROM effect WHERE id >= '"
-                + written.get(arrived).id() + "' AND handler <> '" + EffectRecorder.ADDED_SUBSCRIPTION + "' ORDER BY seq";
+                + written.get(arrived).id() + "' AND handler <> '" + EffectRecorder.ADDED_SUBSCRIPTION
+                + "' ORDER BY seq";
         for (Effect effect :
                 SqlRunner.list(reader, query, row -> new Effect(row.getString(1), row.getString(2), row.getLong(3)))) {
             (effect.handler().equals(EffectRecorder.COMMAND) ? commands : subscription)
