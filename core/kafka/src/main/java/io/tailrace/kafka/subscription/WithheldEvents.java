@@ -21,6 +21,7 @@ import io.tailrace.kafka.store.LaneKey;
 import io.tailrace.kafka.store.StoredRowPrefix;
 import io.tailrace.kafka.topic.KeyPartitions;
 import io.tailrace.kafka.topic.PartitionHistory;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -28,6 +29,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.LongStream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
@@ -42,7 +44,7 @@ import org.jspecify.annotations.Nullable;
 public final class WithheldEvents {
 
     /** @param partition of the changelog, which is also that of the raw topic unless growth has moved the row */
-    private record Waiting(Place place, int partition) {}
+    private record Waiting(long place, int partition) {}
 
     private final TailraceConfig config;
     private final int partitions;
@@ -50,7 +52,8 @@ public final class WithheldEvents {
     /** The router's committed offsets, by partition of the raw topic. */
     private final Map<Integer, Long> readUpTo = new HashMap<>();
 
-    private final Set<Waiting> waiting = new HashSet<>();
+    /** The packed places of the waiting events, sorted, by partition of the changelog. There can be millions. */
+    private final Map<Integer, long[]> waiting = new HashMap<>();
 
     /** The ids that their dead letters had. */
     private final Set<String> replayed = new HashSet<>();
@@ -88,24 +91,33 @@ public final class WithheldEvents {
         return Optional.of(events);
     }
 
-    /** A row can move between lanes, so each lane has its own entry until the changelog is read. */
+    /** A row can move between lanes, so each lane has its own entries until the changelog is read. */
     private void readLanes(String changelog) {
-        record Entry(LaneKey lane, Waiting row) {}
-        Set<Entry> entries = new HashSet<>();
-        new CompactedTopicReader(config.kafka(), changelog).scan(partition -> true, READ_TIMEOUT, record -> {
+        Map<LaneKey, Set<Waiting>> lanes = new HashMap<>();
+        new CompactedTopicReader(config.kafka(), changelog).scan(_ -> true, READ_TIMEOUT, record -> {
             if (record.key() == null) {
                 return;
             }
-            Entry entry = new Entry(
-                    LaneKey.read(keyOf(record)), new Waiting(LaneKey.placeOf(keyOf(record)), record.partition()));
+            LaneKey lane = LaneKey.read(keyOf(record));
+            Waiting row = new Waiting(LaneKey.placeOf(keyOf(record)).packed(), record.partition());
             if (record.value() == null) {
-                entries.remove(entry);
-            } else if (entry.lane().channel().equals(Topics.EVENTS)
-                    && entry.lane().source().equals(config.ceSource())) {
-                entries.add(entry);
+                lanes.computeIfPresent(lane, (_, rows) -> rows.remove(row) && rows.isEmpty() ? null : rows);
+            } else if (lane.channel().equals(Topics.EVENTS) && lane.source().equals(config.ceSource())) {
+                lanes.computeIfAbsent(lane, _ -> HashSet.newHashSet(1)).add(row);
             }
         });
-        entries.forEach(entry -> waiting.add(entry.row()));
+        Map<Integer, LongStream.Builder> places = new HashMap<>();
+        lanes.values().stream()
+                .flatMap(Set::stream)
+                .forEach(row -> places.computeIfAbsent(row.partition(), _ -> LongStream.builder())
+                        .add(row.place()));
+        places.forEach(
+                (partition, found) -> waiting.put(partition, found.build().sorted().toArray()));
+    }
+
+    private boolean waits(Place place, int partition) {
+        long[] places = waiting.get(partition);
+        return places != null && Arrays.binarySearch(places, place.packed()) >= 0;
     }
 
     private static ByteReader keyOf(ConsumerRecord<byte[], byte[]> record) {
@@ -150,8 +162,8 @@ public final class WithheldEvents {
                 .orElseGet(() -> placed.text(HeaderName.CE_ID).orElse(""));
         int partition = KeyPartitions.partitionFor(Bytes.utf8(key).array(), partitions);
         return place.offset() >= readUpTo.getOrDefault(rawPartition, 0L)
-                || waiting.contains(new Waiting(place, rawPartition))
-                || waiting.contains(new Waiting(place, partition))
+                || waits(place, rawPartition)
+                || waits(place, partition)
                 || refused().contains(placed)
                 || (!replayed.isEmpty() && replayed.contains(letterId(placed)));
     }
