@@ -111,8 +111,8 @@ public final class WithheldEvents {
                 .flatMap(Set::stream)
                 .forEach(row -> places.computeIfAbsent(row.partition(), _ -> LongStream.builder())
                         .add(row.place()));
-        places.forEach(
-                (partition, found) -> waiting.put(partition, found.build().sorted().toArray()));
+        places.forEach((partition, found) ->
+                waiting.put(partition, found.build().sorted().toArray()));
     }
 
     private boolean waits(Place place, int partition) {

@@ -3,6 +3,7 @@ package io.tailrace.proof.cluster;
 import io.tailrace.localservers.harness.BrokerCluster;
 import io.tailrace.localservers.harness.JavaProcess;
 import io.tailrace.localservers.harness.Wait;
+import io.tailrace.proof.child.EffectRecorder;
 import io.tailrace.proof.cluster.ClusterFault.Action;
 import io.tailrace.proof.cluster.ClusterFault.Target;
 import java.io.IOException;
