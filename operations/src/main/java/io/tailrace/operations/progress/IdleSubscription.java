@@ -29,7 +29,7 @@ public record IdleSubscription(String name, long pending, long dead, boolean isP
             throws SQLException {
         boolean isLarge = Sql.isTrue(connection, IS_LARGE, tables.qualified(TableNames.DELIVERY));
         Map<String, Counts> counts = isLarge
-                ? QueueCounts.count(connection, tables, WorkTable.INBOX, names).byChannel()
+                ? QueueCounts.count(connection, tables, WorkTable.INBOX, names)
                 : Sql.map(
                         connection,
                         NamedSql.of(tables).fill(COUNT),

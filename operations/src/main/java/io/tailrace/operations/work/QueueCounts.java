@@ -12,11 +12,9 @@ import java.util.Map;
 
 /**
  * Counts, by channel, the rows that are queued in their keys or stop them. It reads only the index of those rows, and no
- * more than {@link #MAX_ROWS} of them.
- *
- * @param isComplete if false, each count is a lower bound
+ * more than {@link #MAX_ROWS} of them, so a count can be a lower bound.
  */
-public record QueueCounts(Map<String, Counts> byChannel, boolean isComplete) {
+public final class QueueCounts {
 
     private static final int MAX_ROWS = 100_000;
 
@@ -24,6 +22,8 @@ public record QueueCounts(Map<String, Counts> byChannel, boolean isComplete) {
             SELECT channel, count(*) FILTER (WHERE status = 'PENDING'), count(*) FILTER (WHERE status = 'DEAD')
             FROM (SELECT ${channel r}::text AS channel, status FROM ${table} r WHERE ${channel r} = ANY (?) AND ${blocks_key r}
                   ORDER BY ${key_order} LIMIT %s) queued GROUP BY channel""".formatted(MAX_ROWS);
+
+    private QueueCounts() {}
 
     /** The pending and the dead rows of a channel. */
     public record Counts(long pending, long dead) {
@@ -41,19 +41,15 @@ public record QueueCounts(Map<String, Counts> byChannel, boolean isComplete) {
      *
      * @param channels of this table
      */
-    public static QueueCounts count(Connection connection, TableNames tables, WorkTable table, List<String> channels)
-            throws SQLException {
+    public static Map<String, Counts> count(
+            Connection connection, TableNames tables, WorkTable table, List<String> channels) throws SQLException {
         connection.setAutoCommit(false);
         IndexPlans.force(connection);
-        Map<String, Counts> counts = Sql.map(
+        return Sql.map(
                 connection,
                 table.sql(tables).fill(COUNT),
                 String.class,
                 Counts::of,
                 Sql.array(connection, "text", channels, name -> name));
-        long rows = counts.values().stream()
-                .mapToLong(each -> each.pending + each.dead)
-                .sum();
-        return new QueueCounts(counts, rows < MAX_ROWS);
     }
 }
