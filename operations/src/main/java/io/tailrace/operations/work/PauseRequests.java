@@ -11,15 +11,19 @@ import io.tailrace.contract.record.PauseKind;
 import io.tailrace.operations.NamedSql;
 import io.tailrace.operations.OperationFailedException;
 import io.tailrace.operations.OperatorDatabase;
+import io.tailrace.operations.TimeIds;
 import io.tailrace.operations.TypedText;
 import io.tailrace.operations.WorkTable;
 import io.tailrace.postgres.IndexPlans;
 import io.tailrace.postgres.Sql;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.stream.Stream;
 
 /**
@@ -41,9 +45,23 @@ public final class PauseRequests {
     private static final String HAS_TENANT = """
             SELECT EXISTS (SELECT FROM ${commands} WHERE tenant_id = ?) OR EXISTS (SELECT FROM ${outbox} WHERE tenant_id = ?)""";
 
-    /** The newest 50,000 rows, because ids are ordered by time. */
-    private static final String HAS_RECENT =
-            "SELECT EXISTS (SELECT FROM (SELECT %s AS value FROM %s ORDER BY %s DESC LIMIT 50000) recent WHERE value %s ?)";
+    /**
+     * Reads the newest 50,000 rows whose ids are ordered by time, and as many with random ids, which nearly all sort after
+     * tomorrow's. If there are more of those, any of them may be recent, so the value may be too.
+     */
+    private static final String MAY_BE_RECENT = """
+            SELECT EXISTS (SELECT FROM (SELECT value FROM (%1$s) r WHERE id < ? ORDER BY id DESC LIMIT 50000) newest
+                           WHERE value %2$s ?)
+                OR (SELECT count(*) = 50000 OR count(*) FILTER (WHERE value %2$s ?) > 0
+                    FROM (SELECT value FROM (%1$s) r WHERE id >= ? ORDER BY id LIMIT 50000) unordered)""";
+
+    /** An event of {@code emit} has no outbox row, nor has a received one, and an inbox row has no tenant. */
+    private static final String HAS_UNKNOWN_TENANTS = """
+            SELECT EXISTS (SELECT FROM (
+                    (SELECT event_id FROM ${inbox} WHERE subscription = ? AND event_id < ? ORDER BY 1 DESC LIMIT 5000)
+                    UNION ALL
+                    (SELECT event_id FROM ${inbox} WHERE subscription = ? AND event_id >= ? ORDER BY 1 LIMIT 5000)) d
+                WHERE (SELECT 1 FROM ${outbox} o WHERE o.id = d.event_id LIMIT 1) IS NULL)""";
 
     private static final String QUERY_CANCELED = "57014";
 
@@ -95,8 +113,7 @@ public final class PauseRequests {
 
     private String checkName(String typed) {
         BreakerScope scope = withTrimmedName(typed);
-        TypedText.impossibleName(
-                        scope.name(), trimmedChannel().equals(Topics.COMMANDS) ? RowName::command : RowName::event)
+        TypedText.impossibleName(scope.name(), isCommands() ? RowName::command : RowName::event)
                 .or(() -> Optional.ofNullable(scope.tenant()).flatMap(this::objectionToTenant))
                 .ifPresent(objection -> {
                     throw new IllegalArgumentException(objection);
@@ -154,8 +171,8 @@ public final class PauseRequests {
     }
 
     /**
-     * Says that no recent row has the name or the tenant of a pause, which may then be misspelt. Never fails, because the
-     * pause is already in force.
+     * Says that no recent row has the name or the tenant of a pause, which may then be misspelt. Says nothing where the
+     * tables cannot tell. Never fails, because the pause is already in force.
      *
      * @param name one of {@link Checked#names}
      */
@@ -171,31 +188,56 @@ public final class PauseRequests {
     private Optional<String> doubt(Connection connection, BreakerScope scope) throws SQLException {
         IndexPlans.force(connection);
         List<String> absent = new ArrayList<>();
-        if (!scope.name().equals("*") && !isRecentName(connection, new NamePattern(scope.name()).like())) {
+        if (!scope.name().equals("*") && !mayBeRecentName(connection, new NamePattern(scope.name()).like())) {
             absent.add((scope.name().contains("*") ? "a name that matches " : "the name ") + SafeText.of(scope.name()));
         }
         String tenant = scope.tenant();
-        if (tenant != null && !isRecentTenant(connection, tenant)) {
+        if (tenant != null && !mayBeRecentTenant(connection, tenant)) {
             absent.add("the tenant '%s'".formatted(SafeText.of(tenant)));
         }
         return absent.isEmpty()
                 ? Optional.empty()
-                : Optional.of("No recent row has %s.".formatted(String.join(" or ", absent)));
+                : Optional.of("No recent row%s has %s."
+                        .formatted(isCommands() ? "" : " in the database", String.join(" or ", absent)));
     }
 
     /** An event of {@code emit} is only in the inbox, and one that the subscription has yet to get is only in the outbox. */
-    private boolean isRecentName(Connection connection, String like) throws SQLException {
-        if (trimmedChannel().equals(Topics.COMMANDS)) {
-            return isTrue(connection, HAS_RECENT.formatted("command_name", "${commands}", "id", "LIKE"), like);
+    private boolean mayBeRecentName(Connection connection, String like) throws SQLException {
+        if (isCommands()) {
+            return mayBeRecent(connection, "SELECT id, command_name AS value FROM ${commands}", "LIKE", like);
         }
-        String inbox = HAS_RECENT.formatted("event_name", "${inbox} WHERE subscription = ?", "event_id", "LIKE");
-        return isTrue(connection, inbox, trimmedChannel(), like)
-                || isTrue(connection, HAS_RECENT.formatted("event_name", "${outbox}", "id", "LIKE"), like);
+        String inbox = "SELECT event_id AS id, event_name AS value FROM ${inbox} WHERE subscription = ?";
+        UUID tomorrow = tomorrow();
+        String name = trimmedChannel();
+        return isTrue(connection, MAY_BE_RECENT.formatted(inbox, "LIKE"), name, tomorrow, like, like, name, tomorrow)
+                || mayBeRecent(connection, "SELECT id, event_name AS value FROM ${outbox}", "LIKE", like);
     }
 
-    private boolean isRecentTenant(Connection connection, String tenant) throws SQLException {
-        return isTrue(connection, HAS_RECENT.formatted("tenant_id", "${commands}", "id", "="), tenant)
-                || isTrue(connection, HAS_RECENT.formatted("tenant_id", "${outbox}", "id", "="), tenant);
+    private boolean mayBeRecentTenant(Connection connection, String tenant) throws SQLException {
+        UUID tomorrow = tomorrow();
+        return mayBeRecent(connection, "SELECT id, tenant_id AS value FROM ${commands}", "=", tenant)
+                || mayBeRecent(connection, "SELECT id, tenant_id AS value FROM ${outbox}", "=", tenant)
+                || (!isCommands()
+                        && isTrue(
+                                connection,
+                                HAS_UNKNOWN_TENANTS,
+                                trimmedChannel(),
+                                tomorrow,
+                                trimmedChannel(),
+                                tomorrow));
+    }
+
+    private boolean mayBeRecent(Connection connection, String rows, String operator, String value) throws SQLException {
+        UUID tomorrow = tomorrow();
+        return isTrue(connection, MAY_BE_RECENT.formatted(rows, operator), tomorrow, value, value, tomorrow);
+    }
+
+    private static UUID tomorrow() {
+        return TimeIds.before(Instant.now().plus(Duration.ofDays(1)));
+    }
+
+    private boolean isCommands() {
+        return trimmedChannel().equals(Topics.COMMANDS);
     }
 
     private boolean isTrue(Connection connection, String query, Object... values) throws SQLException {

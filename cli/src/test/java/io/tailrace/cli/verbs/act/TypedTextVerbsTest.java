@@ -114,6 +114,18 @@ class TypedTextVerbsTest {
         assertThat(run(0, "commands pause mail ma*@acme *").err()).isEmpty();
         assertThat(run(0, "subscriptions pause billing * sales.placed@globex").err())
                 .doesNotContain("No recent row");
+
+        // An event of emit has only an inbox row, which lacks its tenant.
+        stack.execute("""
+                INSERT INTO tailrace.delivery (subscription, event_id, event_name, status)
+                VALUES ('billing', gen_random_uuid(), 'sales.emitted', 'COMPLETED')""");
+        assertThat(run(0, "subscriptions pause billing sales.emitted@initech").err())
+                .doesNotContain("recent row");
+
+        stack.execute("""
+                INSERT INTO tailrace.internal_command (id, command_name)
+                SELECT gen_random_uuid(), 'random' FROM generate_series(1, 51000)""");
+        assertThat(run(0, "commands pause mail@acme").err()).doesNotContain("No recent row");
     }
 
     @Test

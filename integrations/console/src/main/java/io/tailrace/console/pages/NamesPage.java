@@ -283,12 +283,9 @@ public final class NamesPage {
         Outcome outcome =
                 requests.pause(name, request.user(), request.parameter("why").orElse(""));
         List<String> notes = new ArrayList<>(checked.warnings());
-        Optional<String> doubt = requests.doubt(name);
-        doubt.ifPresent(notes::add);
+        requests.doubt(name).ifPresent(notes::add);
         requests.runningVersions(name).ifPresent(notes::add);
-        Routes.ActionResult result = report(request, outcome, true, notes);
-        // A pause that may hold nothing must not look like a success.
-        return doubt.isEmpty() ? result : new Routes.ActionResult(result.address(), result.notice(), false);
+        return report(request, outcome, true, notes);
     }
 
     private Routes.ActionResult resume(Request request) {
