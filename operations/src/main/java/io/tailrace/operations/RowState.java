@@ -14,6 +14,8 @@ public enum RowState {
     PASSED("Has left the router; no audit copy was found"),
     DELIVERED("Delivered"),
     UNRECORDED("No inbox row: not handled yet, or purged"),
+    /** A subscription's event that was discarded or has expired in the channel of events. */
+    UNSENT("Never sent: the event was given up"),
     SKIPPED("Skipped: a different event has its id"),
     DUE("Due"),
     RUNNING("Running"),
@@ -88,7 +90,7 @@ public enum RowState {
                 "The row became due over a minute ago, and is running now. If the row does not finish,"
                         + " check what its handler is waiting for. If a webhook's job has ended, tailrace end-lease frees the row.";
             case DUE -> "The row has been due for over a minute. Check that all parts are running and keep up.";
-            case SCHEDULED, PASSED, DELIVERED, SKIPPED, COMPLETED, EXPIRED, DISCARDED, CANCELLED -> "";
+            case SCHEDULED, PASSED, DELIVERED, UNSENT, SKIPPED, COMPLETED, EXPIRED, DISCARDED, CANCELLED -> "";
         };
     }
 }

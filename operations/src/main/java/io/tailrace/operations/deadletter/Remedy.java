@@ -20,6 +20,9 @@ public enum Remedy {
     REPLAY_OVERFLOW("The row is healthy. An earlier release gave it up because too many rows waited, so replay it."),
     FIND_ROW("The row or its payload was not found. Replay the row. If it dies again for this reason and you cannot"
             + " restore it, discard the dead letter by its id."),
+    /** A replay runs a command that is valid by now and refuses any other, so it is safe where a discard is not. */
+    CORRECT_COMMAND("If the command's name or headers are invalid, correct them in its table, then replay it."
+            + " Or insert a corrected row, then discard the dead letter by its id."),
     REPLACE_ROW("The row is invalid, so a replay cannot fix it. Insert a corrected row, then discard the dead letter"
             + " by its id."),
     /** For a received record that gave no event. */
@@ -33,7 +36,9 @@ public enum Remedy {
     }
 
     public static Remedy of(DeadLetter letter) {
-        return of(letter.channel(), letter.name(), letter.reason(), letter.isInvalidRow());
+        return letter.isControlRecord()
+                ? REPLACE_ROW
+                : of(letter.channel(), letter.name(), letter.reason(), letter.isInvalidRow());
     }
 
     /**
@@ -51,6 +56,9 @@ public enum Remedy {
     }
 
     private static Remedy of(String channel, String name, String reason, boolean isInvalid) {
+        if (isInvalid && channel.equals(Topics.COMMANDS)) {
+            return CORRECT_COMMAND;
+        }
         if (isInvalid) {
             return name.equals(Received.UNREADABLE_NAME) ? READ_AGAIN : REPLACE_ROW;
         }
@@ -77,12 +85,8 @@ public enum Remedy {
 
     /** The text for a dead letter that stops its key. */
     public String textOfStop() {
-        if (this == FIX_CAUSE) {
-            return RowState.STOPPED.remedy();
-        }
-        return this == REPLACE_ROW
-                ? "Later rows wait behind an invalid row, which a replay cannot fix. Discard its dead letter with"
-                        + " tailrace dlq discard, and the later rows follow in order."
+        return this == FIX_CAUSE
+                ? RowState.STOPPED.remedy()
                 : "Later rows wait behind a dead letter. " + text + " The later rows follow in order.";
     }
 }

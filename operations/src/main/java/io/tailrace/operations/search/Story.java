@@ -80,8 +80,8 @@ public record Story(
         /** Says in sentences how far back the search looked. */
         public String describe(ZoneId zone) {
             String scope = window.map(
-                            searched -> ("Searched the rows written %s. Older rows are found only if they still"
-                                            + " wait, or are dead letters.")
+                            searched -> ("Searched the rows written %s. Of older rows, the search finds dead letters,"
+                                            + " waiting commands and the row that blocks the key, but no other waiting events.")
                                     .formatted(span(searched, zone, hasOlder)))
                     .orElse("Searched for this row, its causes, and what it caused up to a day after its last step.");
             return Stream.concat(Stream.of(scope), notes.stream()).collect(Collectors.joining(" "));
@@ -155,7 +155,7 @@ public record Story(
 
         /** Returns the time from the insert to the end, or to now while the row is under way; empty if it is not known. */
         public Optional<Duration> duration(Instant now) {
-            if (Set.of(RowState.UNKNOWN, RowState.UNRECORDED, RowState.SKIPPED, RowState.PASSED)
+            if (Set.of(RowState.UNKNOWN, RowState.UNRECORDED, RowState.UNSENT, RowState.SKIPPED, RowState.PASSED)
                     .contains(state())) {
                 return Optional.empty();
             }
@@ -235,7 +235,8 @@ public record Story(
         Map<String, Integer> counts = new TreeMap<>();
         for (Line line : lines) {
             switch (line.state()) {
-                case DELIVERED, COMPLETED -> {}
+                // The event's own line says why a subscription was not sent it.
+                case DELIVERED, COMPLETED, UNSENT -> {}
                 case CANCELLED, DISCARDED, EXPIRED, SKIPPED, SCHEDULED ->
                     counts.merge(line.state().text(), 1, Integer::sum);
                 default -> counts.merge(line.isUnderWay() ? "under way" : "not confirmed", 1, Integer::sum);

@@ -81,7 +81,7 @@ final class StoryFinder {
     Story find(SearchText text, TimeWindow window, boolean withPayload) {
         Optional<RowTrace> row = Optional.of(text.text)
                 .filter(this::mayBeId)
-                .map(id -> lookup.trace(id, withPayload))
+                .map(id -> lookup.trace(id, withPayload, deadline))
                 .filter(trace -> !trace.rows().isEmpty());
         row.ifPresent(trace -> traces.put(trace.id(), trace));
         // Applications also use a row's id as the key or correlation id of that row and of later ones.
@@ -100,9 +100,8 @@ final class StoryFinder {
         lookup.gaps().attempt(Gaps.KAFKA, () -> emitted.read(config, tables, key, share()));
         Matches matches = isOnlyId ? Matches.NONE : Matches.newest(stored, emitted.withoutRow(tables));
         matches.cut()
-                .ifPresent(_ -> cuts.add(
-                        "More than %s rows match, so the story has only the newest, and the older ones that still wait."
-                                .formatted(MAX_MATCHES)));
+                .ifPresent(_ -> cuts.add("More than %s rows match, so the story begins later than was asked for."
+                        .formatted(MAX_MATCHES)));
         Stream<String> waiting = isOnlyId ? Stream.of() : unfinished(stored, text, window);
         add(Stream.of(stuck.stream(), waiting, matches.ids().stream()).flatMap(ids -> ids), emitted, MAX_ROWS);
         // Rows that name the id in another column are found in the same pass as its effects.

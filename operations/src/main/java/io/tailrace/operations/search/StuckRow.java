@@ -164,8 +164,9 @@ public record StuckRow(Story.Line line, String remedy, List<String> command) {
 
     private static StuckRow ofDead(Story.Line line, String letterId) {
         RowTrace.Delivery own = line.delivery();
-        Remedy remedy =
-                Remedy.of(own.channel(), line.row().name(), own.progress().detail());
+        Remedy remedy = own.remedy()
+                .orElseGet(() -> Remedy.of(
+                        own.channel(), line.row().name(), own.progress().detail()));
         String text = line.state() == RowState.STOPPED
                 ? remedy.textOfStop()
                 : remedy == Remedy.FIX_CAUSE ? line.state().remedy() : remedy.text();

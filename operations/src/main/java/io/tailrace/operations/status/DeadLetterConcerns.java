@@ -2,6 +2,7 @@ package io.tailrace.operations.status;
 
 import io.tailrace.contract.Plural;
 import io.tailrace.contract.SafeText;
+import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.record.Reason;
 import io.tailrace.kafka.store.LaneKey;
 import io.tailrace.operations.ShellText;
@@ -32,14 +33,14 @@ final class DeadLetterConcerns {
     private DeadLetterConcerns() {}
 
     /** Returns one concern for each remedy. */
-    static List<Concern> ofStoppedKeys(List<WaitingKey> keys, String bound) {
+    static List<Concern> ofStoppedKeys(List<WaitingKey> keys, String bound, TailraceConfig config) {
         Map<Remedy, List<WaitingKey>> byRemedy = keys.stream()
                 .collect(Collectors.groupingBy(
                         key -> Remedy.of(key.channel(), key.head().name(), reasonOf(key)),
                         TreeMap::new,
                         Collectors.toList()));
         return byRemedy.entrySet().stream()
-                .map(each -> stopped(each.getKey(), each.getValue(), bound))
+                .map(each -> stopped(each.getKey(), each.getValue(), bound, config))
                 .toList();
     }
 
@@ -48,7 +49,7 @@ final class DeadLetterConcerns {
      * ones too. Ids share the command only if they stop their keys in the same channels, since it applies each id to each
      * channel.
      */
-    private static Concern stopped(Remedy remedy, List<WaitingKey> keys, String bound) {
+    private static Concern stopped(Remedy remedy, List<WaitingKey> keys, String bound, TailraceConfig config) {
         Map<String, List<WaitingKey>> byId = keys.stream()
                 .collect(Collectors.groupingBy(key -> key.head().id(), LinkedHashMap::new, Collectors.toList()));
         List<WaitingKey> listed = byId.values().stream().flatMap(List::stream).toList();
@@ -63,21 +64,39 @@ final class DeadLetterConcerns {
                 .toList();
         List<String> ids =
                 offered.stream().map(key -> key.head().id()).distinct().toList();
+        Optional<List<String>> overflow =
+                remedy == Remedy.REPLAY_OVERFLOW ? overflowOfKey(first, config) : Optional.empty();
         String text = remedy.textOfStop()
+                + (overflow.isPresent()
+                        ? " The command replays all lane-overflow letters of the key, also any that were skipped."
+                        : "")
                 + (ids.size() < byId.size() ? " tailrace dlq groups has the causes of all dead letters." : "");
-        return RowConcerns.keys(Kind.KEYS_STOPPED, listed, bound, "stopped", text)
-                .run(command(remedy, first, channels, ids));
-    }
-
-    private static String command(Remedy remedy, WaitingKey first, Set<String> channels, List<String> ids) {
         List<String> words = new ArrayList<>(
                 List.of("dlq", remedy.isDiscard() ? "discard" : "replay", "--channel=" + String.join(",", channels)));
-        Optional<String> key = first.key().filter(DeadLetterConcerns::isPrintable);
-        if (remedy == Remedy.REPLAY_OVERFLOW && key.isPresent()) {
-            // Each row beyond the former limit has a letter of its own, and would stop the key again.
-            words.addAll(List.of("--reason=" + Reason.LANE_OVERFLOW, "--key=" + key.get()));
-            return ShellText.commandLine(words);
+        words.addAll(overflow.orElseGet(() -> byIds(remedy, first, ids)));
+        return RowConcerns.keys(Kind.KEYS_STOPPED, listed, bound, "stopped", text)
+                .run(ShellText.commandLine(words));
+    }
+
+    /** Selects by key, because each row beyond the former limit has a letter of its own, and would stop the key again. */
+    private static Optional<List<String>> overflowOfKey(WaitingKey stopped, TailraceConfig config) {
+        Optional<String> source = config.eachSource().stream()
+                .filter(each -> each.ceSource().equals(stopped.source()))
+                .map(each -> each.source().name())
+                .findAny();
+        Optional<String> key = stopped.key().filter(DeadLetterConcerns::isPrintable);
+        if (source.isEmpty() || key.isEmpty()) {
+            return Optional.empty();
         }
+        List<String> words = new ArrayList<>(List.of("--reason=" + Reason.LANE_OVERFLOW, "--key=" + key.get()));
+        if (config.sources().size() > 1) {
+            words.add("--source=" + source.get());
+        }
+        return Optional.of(words);
+    }
+
+    private static List<String> byIds(Remedy remedy, WaitingKey first, List<String> ids) {
+        List<String> words = new ArrayList<>();
         if (remedy.isDiscard()) {
             // Another row can have the same id.
             words.add("--reason=" + reasonOf(first));
@@ -86,7 +105,7 @@ final class DeadLetterConcerns {
             words.add("--");
         }
         words.addAll(ids);
-        return ShellText.commandLine(words);
+        return words;
     }
 
     private static boolean isPrintable(String key) {
@@ -139,7 +158,7 @@ final class DeadLetterConcerns {
         if (remedy == Remedy.READ_AGAIN) {
             return letter.name();
         }
-        boolean isUndecoded = letter.reason().equals(Reason.MALFORMED.text()) && !remedy.isDiscard();
+        boolean isUndecoded = letter.reason().equals(Reason.MALFORMED.text()) && remedy == Remedy.FIX_CAUSE;
         return isUndecoded
                 ? "records that the router could not decode"
                 : letter.reason().isEmpty() ? "letters without a reason" : SafeText.of(letter.reason());

@@ -47,7 +47,7 @@ final class RowConcerns {
                         Collectors.groupingBy(key -> key.head().progress().detail(), TreeMap::new, Collectors.toList()))
                 .forEach((topic, keys) -> all.add(destination(topic, keys, bound, config)));
         all.addAll(DeadLetterConcerns.ofStoppedKeys(
-                inState(listing, RowState.STOPPED).toList(), bound));
+                inState(listing, RowState.STOPPED).toList(), bound, config));
         List<WaitingKey> retrying = listing.keys().stream()
                 .filter(key -> isRetried(key.head().progress()))
                 .filter(key -> key.head().since().plus(FlowReport.MAX_AGE).isBefore(now))

@@ -14,6 +14,7 @@ import io.tailrace.kafka.subscription.Enrollment;
 import io.tailrace.operations.OperatorDatabase;
 import io.tailrace.operations.RowState;
 import io.tailrace.operations.deadletter.DeadLetter;
+import io.tailrace.operations.deadletter.Remedy;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -85,6 +86,7 @@ final class FoundRows {
             facts.rootCause =
                     isWhole ? Optional.empty() : Optional.of(letter.rootCause().text());
             facts.letterId = Optional.of(letter.letterId());
+            facts.remedy = Optional.of(Remedy.of(letter));
             facts.failures(letter.firstFailedAt(), letter.failedAt());
         }
         Optional<Instant> diedAt = Optional.of(Instant.ofEpochMilli(letter.writtenAtMs()));

@@ -1,20 +1,16 @@
 package io.tailrace.operations.trace;
 
-import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.name.OperationsKey;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.kafka.client.KafkaHeaders;
 import io.tailrace.kafka.deadletter.DeadLetterIds;
 import io.tailrace.kafka.deadletter.DiscardLog;
-import io.tailrace.kafka.read.CompactedTopicReader;
 import io.tailrace.operations.ExpiryRecord;
 import io.tailrace.operations.RowState;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 
 /**
@@ -29,18 +25,8 @@ record LetterEnd(String rowId, String channel, RowState state, Headers headers, 
     private static final List<String> NO_DISCARD =
             List.of("(row completed)", "(row gone)", "(a control record", DiscardLog.FORGOTTEN);
 
-    /** Keeps only the ends of these rows, because the topic can have millions. */
-    static List<LetterEnd> read(TailraceConfig config, Set<String> rowIds) {
-        List<LetterEnd> ends = new ArrayList<>();
-        new CompactedTopicReader(config.kafka(), config.topicNames().operations())
-                .scan(
-                        partition -> true,
-                        RowTracer.readTimeout(config),
-                        record -> of(record, rowIds).ifPresent(ends::add));
-        return ends;
-    }
-
-    private static Optional<LetterEnd> of(ConsumerRecord<byte[], byte[]> record, Set<String> rowIds) {
+    /** Returns empty for any other record of the operations topic. */
+    static Optional<LetterEnd> of(ConsumerRecord<byte[], byte[]> record) {
         String key = record.key() == null ? "" : Bytes.of(record.key()).utf8();
         if (record.value() == null || !key.startsWith(OperationsKey.CLEARED.prefix())) {
             return Optional.empty();
@@ -48,7 +34,7 @@ record LetterEnd(String rowId, String channel, RowState state, Headers headers, 
         String[] parts = key.split("/", -1);
         String rowId = parts.length > 2 ? DeadLetterIds.rowId(parts[2]) : "";
         String action = Bytes.of(record.value()).utf8().split(": of=", 2)[0];
-        if (!rowIds.contains(rowId) || NO_DISCARD.stream().anyMatch(action::contains)) {
+        if (rowId.isEmpty() || NO_DISCARD.stream().anyMatch(action::contains)) {
             return Optional.empty();
         }
         return Optional.of(new LetterEnd(

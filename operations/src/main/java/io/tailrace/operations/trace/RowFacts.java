@@ -14,6 +14,7 @@ import io.tailrace.contract.redact.SecretMask;
 import io.tailrace.contract.redact.SecretPaths;
 import io.tailrace.contract.redact.Secrets;
 import io.tailrace.operations.RowState;
+import io.tailrace.operations.deadletter.Remedy;
 import io.tailrace.operations.deadletter.RootCause;
 import io.tailrace.operations.trace.RowTrace.Step;
 import io.tailrace.operations.work.Runs;
@@ -42,6 +43,7 @@ final class RowFacts {
         RowProgress progress = RowProgress.of(RowState.UNKNOWN);
         Optional<WaitingKey> queue = Optional.empty();
         Optional<String> letterId = Optional.empty();
+        Optional<Remedy> remedy = Optional.empty();
         Optional<String> rootCause = Optional.empty();
 
         /** By text, because a table and a dead letter report the same steps. */
@@ -211,6 +213,7 @@ final class RowFacts {
                     name.equals(kind) ? withOrigin(steps) : steps,
                     facts.queue,
                     facts.letterId,
+                    facts.remedy,
                     cause));
         });
         Optional<String> payload = wantsPayload ? Optional.of(payload(paths, contracts)) : Optional.empty();

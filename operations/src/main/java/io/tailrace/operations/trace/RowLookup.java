@@ -56,6 +56,7 @@ public final class RowLookup implements AutoCloseable {
     private @Nullable List<DeadLetter> deadLetters;
     private @Nullable Map<Enrollments.Key, Enrollment> enrollments;
     private @Nullable TopicSearch search;
+    private @Nullable LetterEnds letterEnds;
 
     RowLookup(
             TailraceConfig config,
@@ -102,8 +103,12 @@ public final class RowLookup implements AutoCloseable {
         return queues.stream().map(queue -> queue.head().id()).distinct().toList();
     }
 
-    /** See {@link RowTracer#trace}. */
-    public RowTrace trace(String id, boolean withPayload) {
+    /**
+     * See {@link RowTracer#trace}.
+     *
+     * @param deadline for the scan of the operations topic; the other reads are limited by their size
+     */
+    public RowTrace trace(String id, boolean withPayload, Deadline deadline) {
         FoundRows found = new FoundRows(DeadLetterIds.rowId(id.strip()));
         addRows(Map.of(found.id, found));
         DeadLetterFilter filter = DeadLetterFilter.ofRows(Set.of(found.id));
@@ -121,7 +126,7 @@ public final class RowLookup implements AutoCloseable {
             }
             // Of a row that is gone, the end of its dead letter may be all that is left.
             if (found.rows.isEmpty() || found.mayHaveHadLetter()) {
-                addLetterEnds(List.of(found));
+                addLetterEnds(List.of(found), deadline);
             }
             for (RowFacts row : uncaptured) {
                 if (row.channel(row.kind).progress.state() == RowState.UNKNOWN) {
@@ -173,7 +178,10 @@ public final class RowLookup implements AutoCloseable {
                                 "The time ran out before the delivery of each event was checked. Look one up by its id.");
                     }
                 }));
-        addLetterEnds(all.values().stream().filter(FoundRows::mayHaveHadLetter).toList());
+        // A long operations topic must leave time for the next generations.
+        addLetterEnds(
+                all.values().stream().filter(FoundRows::mayHaveHadLetter).toList(),
+                Deadline.after(deadline.remaining().dividedBy(2)));
         all.values().forEach(found -> found.rows.forEach(row -> row.isBrief = true));
         return all.values().stream().map(found -> finish(found, false)).toList();
     }
@@ -195,18 +203,24 @@ public final class RowLookup implements AutoCloseable {
                 && gaps.texts.size() == before;
     }
 
-    private void addLetterEnds(List<FoundRows> rows) {
+    private void addLetterEnds(List<FoundRows> rows, Deadline deadline) {
         if (rows.isEmpty() || gaps.hasFailed(Gaps.KAFKA)) {
             return;
         }
         Map<String, FoundRows> byId = rows.stream().collect(Collectors.toMap(found -> found.id, found -> found));
         gaps.attempt("the discarded and expired dead letters", () -> {
-            for (LetterEnd end : LetterEnd.read(config, byId.keySet())) {
+            if (letterEnds == null) {
+                letterEnds = new LetterEnds(config);
+            }
+            boolean isInTime = letterEnds.find(byId.keySet(), deadline, end -> {
                 // A subscription that was renamed or forgotten has no line in a trace.
                 if (config.channels().contains(end.channel())) {
                     Objects.requireNonNull(byId.get(end.rowId()))
                             .addEnd(end, config.eachSource().getFirst().ceSource());
                 }
+            });
+            if (!isInTime) {
+                gaps.add("The time ran out before all discards were read, so a discarded row may have another state.");
             }
         });
     }
@@ -271,11 +285,12 @@ public final class RowLookup implements AutoCloseable {
                             .anyMatch(source -> source.ceSource().equals(row.source));
             RowFacts.Channel own = row.channel(row.kind);
             if (row.kind.equals(Topics.EVENTS)) {
+                RowState withoutInboxRow = switch (own.progress.state()) {
+                    case DISCARDED, EXPIRED -> RowState.UNSENT;
+                    default -> RowState.UNRECORDED;
+                };
                 found.addSubscriptions(
-                        config,
-                        name -> enrollment(name, row.source),
-                        row,
-                        isRead ? RowState.UNRECORDED : RowState.UNKNOWN);
+                        config, name -> enrollment(name, row.source), row, isRead ? withoutInboxRow : RowState.UNKNOWN);
             } else if (isRead && own.progress.state() == RowState.UNKNOWN) {
                 own.progress = own.progress.with(RowState.UNKNOWN, RowProgress.NOT_IN_TABLE);
             }
@@ -293,6 +308,9 @@ public final class RowLookup implements AutoCloseable {
     public void close() {
         if (search != null) {
             search.close();
+        }
+        if (letterEnds != null) {
+            letterEnds.close();
         }
     }
 }

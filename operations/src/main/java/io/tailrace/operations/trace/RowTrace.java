@@ -1,5 +1,6 @@
 package io.tailrace.operations.trace;
 
+import io.tailrace.operations.deadletter.Remedy;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -33,6 +34,7 @@ public record RowTrace(String id, List<Row> rows, List<String> gaps) {
      * @param steps oldest first; of a handler's runs, only the last twenty are stored
      * @param queue the row's key, if the row is its head or waits behind its head
      * @param letterId identifies the dead letter, if the row is dead
+     * @param remedy of that dead letter, which knows more than its reason says
      * @param rootCause of the last error, on one line; empty if there is none
      */
     public record Delivery(
@@ -41,6 +43,7 @@ public record RowTrace(String id, List<Row> rows, List<String> gaps) {
             List<Step> steps,
             Optional<WaitingKey> queue,
             Optional<String> letterId,
+            Optional<Remedy> remedy,
             String rootCause) {}
 
     public record Step(Instant at, Kind kind, String text) {

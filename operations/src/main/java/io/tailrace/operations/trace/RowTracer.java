@@ -1,5 +1,6 @@
 package io.tailrace.operations.trace;
 
+import io.tailrace.contract.Deadline;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
@@ -27,6 +28,7 @@ import java.util.stream.Collectors;
 public final class RowTracer {
 
     private static final Duration KAFKA_TIMEOUT = Duration.ofSeconds(5);
+    private static final Duration TRACE_TIMEOUT = Duration.ofMinutes(1);
 
     private final TailraceConfig config;
     private final DeadLetterAdmin letters;
@@ -143,7 +145,7 @@ public final class RowTracer {
      */
     public RowTrace trace(String id, boolean withPayload) {
         try (RowLookup lookup = open()) {
-            return lookup.trace(id, withPayload);
+            return lookup.trace(id, withPayload, Deadline.after(TRACE_TIMEOUT));
         }
     }
 

@@ -6,9 +6,11 @@ import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.contract.config.RedactConfig;
 import io.tailrace.contract.config.Secret;
 import io.tailrace.contract.config.SourceConfig;
+import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
+import io.tailrace.contract.name.OperationsKey;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Bytes;
@@ -142,17 +144,47 @@ class RowSearchTest {
                     assertThat(trouble.remedy()).contains(advice);
                     assertThat(trouble.command()).startsWith("dlq", "replay");
                 });
-        StuckRow refused = find("broken").troubles().get(0);
-        assertThat(refused.remedy()).contains("Insert a corrected row");
-        assertThat(refused.command())
-                .containsExactly("trace", "--payload", refused.line().id());
+        StuckRow invalid = find("broken").troubles().get(0);
+        assertThat(invalid.remedy()).contains("correct them in its table", "insert a corrected row");
+        assertThat(invalid.command()).startsWith("dlq", "replay");
 
-        commands(
-                "command_name, ordering_key, status, reason, place, halts",
-                "VALUES ('mail', 'stopped', 'DEAD', 'malformed', 1, true)");
-        StuckRow stopped = find("stopped").troubles().get(0);
-        assertThat(stopped.remedy()).contains("Discard its dead letter");
-        assertThat(stopped.command()).startsWith("trace");
+        kafka.addMalformed(Topics.EVENTS, TableFixture.id(1), "capture");
+        StuckRow refused = find(TableFixture.id(1)).troubles().get(0);
+        assertThat(refused.remedy()).contains("Insert a corrected row");
+        assertThat(refused.command()).containsExactly("trace", "--payload", TableFixture.id(1));
+
+        kafka.addMalformed(Topics.EVENTS, TableFixture.id(2), "decode");
+        assertThat(find(TableFixture.id(2)).troubles().get(0).command()).startsWith("dlq", "replay");
+    }
+
+    @Test
+    void tellsTheDiscardsOfEachGenerationWithinTheTimeLimit() throws SQLException {
+        config = config.subscribing(List.of(new SubscriptionConfig("billing", List.of("sales.*"))));
+        kafka = new DeadLetterFixture(config);
+        commands("id, command_name, ordering_key, causation_id, status", """
+                VALUES (id_at('2 h', 1), 'first', 'k', NULL::uuid, 'CANCELLED'),
+                       (id_at('1 h', 2), 'second', NULL, id_at('2 h', 1), 'CANCELLED')""");
+        stack.execute("INSERT INTO tailrace.outbox (event_name, ordering_key) VALUES ('sales.paid', 'e')");
+        List<Story.Line> lines = new ArrayList<>(find("k").lines());
+        lines.add(find("e").lines().getFirst());
+        kafka.write(lines.stream().map(this::discard).toList());
+
+        assertThat(find("k").lines()).map(Story.Line::state).containsExactly(RowState.DISCARDED, RowState.DISCARDED);
+        assertThat(find("e").verdict()).endsWith("none stuck: 1 discarded.");
+        assertThat(find("e").lines().getLast().outcome()).startsWith("Never sent");
+        assertThat(search(Duration.ZERO)
+                        .find(lines.getFirst().id(), LAST_DAY, false)
+                        .coverage()
+                        .gaps())
+                .anyMatch(gap -> gap.contains("before all discards were read"));
+    }
+
+    private ProducerRecord<byte[], byte[]> discard(Story.Line line) {
+        String key = OperationsKey.CLEARED.prefix(line.delivery().channel()) + line.id();
+        return new ProducerRecord<>(
+                config.topicNames().operations(),
+                Bytes.utf8(key).array(),
+                Bytes.utf8("discarded").array());
     }
 
     @Test
@@ -173,6 +205,7 @@ class RowSearchTest {
                 .containsExactly(RowState.STOPPED, RowState.DEAD, RowState.BLOCKED);
         assertThat(story.mainTroubles()).hasSize(2);
         assertThat(story.coverage().cuts()).singleElement().asString().startsWith("More than 50 rows match");
+        assertThat(story.coverage().describe(ZoneOffset.UTC)).contains("but no other waiting events");
     }
 
     @Test

@@ -134,6 +134,30 @@ class StatusVerdictTest {
     }
 
     @Test
+    void discardIsOfferedOnlyWhereAReplayIsRefusedAndAfterTheCorrectedRow() {
+        shop.keys =
+                List.of(stopped("commands", "a", "one", "malformed"), stopped("commands", "b", "two", "name-invalid"));
+        assertThat(verdict().headline().command()).isEqualTo("tailrace dlq replay --channel=commands one two");
+
+        shop.keys = List.of(stopped("events", "a", "one", "malformed"));
+        assertThat(verdict().headline().remedy()).contains("Insert a corrected row, then discard");
+    }
+
+    @Test
+    void replayOfAnOverflowStaysInItsSourceAndAdmitsTheSkippedLetters() {
+        shop.keys = List.of(stopped("events", "wide", "first", "lane-overflow"));
+        var other = DeadLetterFixture.config("shop", "127.0.0.1:1", "127.0.0.1", 1, "other")
+                .source();
+
+        Concern concern = RowConcerns.ofKeys(
+                        new WaitingKey.Listing(shop.keys, List.of()), CONFIG.of(List.of(other, CONFIG.source())), NOW)
+                .getFirst();
+
+        assertThat(concern.command()).endsWith("--key=wide --source=shop");
+        assertThat(concern.remedy()).contains("also any that were skipped");
+    }
+
+    @Test
     void idOfAnInvalidRowCannotWidenItsDiscard() {
         shop.keys = List.of(stopped("events", "a", "--since=1d", "malformed"));
 
@@ -143,7 +167,7 @@ class StatusVerdictTest {
     private static WaitingKey stopped(String channel, String key, String id, String reason) {
         var progress = new RowProgress(RowState.STOPPED, reason, Optional.empty(), 1, "");
         var head = new WaitingKey.Head(id, "sales.placed", Optional.empty(), Instant.EPOCH, progress, "");
-        return new WaitingKey(channel, "shop", Optional.of(key), head, 2, false);
+        return new WaitingKey(channel, CONFIG.ceSource(), Optional.of(key), head, 2, false);
     }
 
     @Test

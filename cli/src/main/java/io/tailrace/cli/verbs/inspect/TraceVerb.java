@@ -222,9 +222,10 @@ public final class TraceVerb extends Verb.WithOutput {
 
     /** Scripts know a discarded row by the state in which the discard leaves it. Its {@code reason} names the discard. */
     private static RowState releasedState(RowTrace.Delivery delivery) {
-        if (delivery.progress().state() != RowState.DISCARDED) {
-            return delivery.progress().state();
-        }
-        return delivery.channel().equals(Topics.EVENTS) ? RowState.PASSED : RowState.CANCELLED;
+        return switch (delivery.progress().state()) {
+            case DISCARDED -> delivery.channel().equals(Topics.EVENTS) ? RowState.PASSED : RowState.CANCELLED;
+            case UNSENT -> RowState.UNRECORDED;
+            default -> delivery.progress().state();
+        };
     }
 }

@@ -71,7 +71,7 @@ public final class DeadLetterPages {
                                 group -> LetterButtons.of(
                                         visit,
                                         query.narrowedTo(group),
-                                        group.latest().reason(),
+                                        LetterButtons.canReplay(group.latest()),
                                         () -> skip.covers(group))))
                 .withCommands(selection.commands(times, "dlq", "groups"));
     }
@@ -100,7 +100,7 @@ public final class DeadLetterPages {
                                         letter -> LetterButtons.of(
                                                 visit,
                                                 LetterQuery.of(List.of(letter)),
-                                                letter.reason(),
+                                                LetterButtons.canReplay(letter),
                                                 () -> skip.covers(letter)))))
                 .withCommands(selection.commands(times, "dlq", "list"));
     }
@@ -208,8 +208,7 @@ public final class DeadLetterPages {
         LetterQuery query = selection.query();
         List<Group> groups = selection.groups();
         int count = groups.stream().mapToInt(Group::count).sum();
-        boolean canReplay = groups.stream()
-                .anyMatch(group -> LetterButtons.canReplay(group.latest().reason()));
+        boolean canReplay = groups.stream().anyMatch(group -> LetterButtons.canReplay(group.latest()));
         DomContent others = query.get("channel")
                 .map(channel -> LetterButtons.skipAndDiscard(visit, query, " all…", () -> skip.coversSomeOf(channel)))
                 .orElseGet(() -> Ui.when(

@@ -8,7 +8,8 @@ import static j2html.TagCreator.text;
 import io.tailrace.console.web.Request;
 import io.tailrace.console.web.Ui;
 import io.tailrace.console.web.Visit;
-import io.tailrace.contract.record.Reason;
+import io.tailrace.operations.deadletter.DeadLetter;
+import io.tailrace.operations.deadletter.Remedy;
 import j2html.tags.DomContent;
 import java.util.HashMap;
 import java.util.Map;
@@ -38,13 +39,13 @@ final class LetterButtons {
     }
 
     /** Whether a replay can succeed once the cause is fixed. A reason of a newer release counts as one that can. */
-    static boolean canReplay(String reason) {
-        return Reason.of(reason).filter(Reason::isInvalidRow).isEmpty();
+    static boolean canReplay(DeadLetter letter) {
+        return !Remedy.of(letter).isDiscard();
     }
 
     /** For one dead letter or one group. */
-    static DomContent of(Visit visit, LetterQuery query, String reason, BooleanSupplier canSkip) {
-        return div(Ui.when(canReplay(reason), replay(visit, query, "…")), skipAndDiscard(visit, query, "…", canSkip))
+    static DomContent of(Visit visit, LetterQuery query, boolean canReplay, BooleanSupplier canSkip) {
+        return div(Ui.when(canReplay, replay(visit, query, "…")), skipAndDiscard(visit, query, "…", canSkip))
                 .withClass("actions");
     }
 

@@ -98,7 +98,7 @@ record LetterTable(TailraceConfig config, LetterSelection selection) {
                         .condWith(
                                 letter.wrappedCause().isPresent(), text(" wrapped in " + SafeText.singleLine(wrapper)))
                         .condWith(
-                                !LetterButtons.canReplay(letter.reason()),
+                                !LetterButtons.canReplay(letter),
                                 text(" A replay cannot mend it. Insert a corrected row.")));
     }
 }

@@ -243,8 +243,8 @@ public final class ReplayPages {
         return backend.config().channels().contains(job.channel())
                 && visit.tryRead(backend.letters(job.channel()))
                         .map(all -> all.list(returned))
-                        .filter(letters -> !letters.isEmpty()
-                                && letters.stream().noneMatch(letter -> LetterButtons.canReplay(letter.reason())))
+                        .filter(letters ->
+                                !letters.isEmpty() && letters.stream().noneMatch(LetterButtons::canReplay))
                         .isPresent();
     }
 

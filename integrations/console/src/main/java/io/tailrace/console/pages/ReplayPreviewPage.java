@@ -106,7 +106,7 @@ record ReplayPreviewPage(Backend backend, ReplayJobs jobs) {
 
     private static DomContent invalidRows(LetterSelection selection) {
         int count = selection.groups().stream()
-                .filter(group -> !LetterButtons.canReplay(group.latest().reason()))
+                .filter(group -> !LetterButtons.canReplay(group.latest()))
                 .mapToInt(Group::count)
                 .sum();
         return div(when(

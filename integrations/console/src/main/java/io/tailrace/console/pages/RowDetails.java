@@ -25,6 +25,7 @@ import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.operations.DurationText;
 import io.tailrace.operations.RowState;
+import io.tailrace.operations.deadletter.Remedy;
 import io.tailrace.operations.search.Story;
 import io.tailrace.operations.trace.PayloadText;
 import io.tailrace.operations.trace.RowProgress;
@@ -112,7 +113,8 @@ final class RowDetails {
             LetterQuery query = new LetterQuery(Map.of("channel", delivery.channel(), "id", letter));
             boolean isHead =
                     delivery.queue().filter(key -> key.head().id().equals(id)).isPresent();
-            actions.with(LetterButtons.of(visit, query, delivery.progress().detail(), () -> isHead));
+            boolean canReplay = delivery.remedy().filter(Remedy::isDiscard).isEmpty();
+            actions.with(LetterButtons.of(visit, query, canReplay, () -> isHead));
         });
         if (!delivery.channel().equals(Topics.EVENTS)
                 && state.isPending()
@@ -207,6 +209,7 @@ final class RowDetails {
                     UNROUTED,
                     PASSED,
                     UNRECORDED,
+                    UNSENT,
                     SKIPPED,
                     DUE,
                     RUNNING,

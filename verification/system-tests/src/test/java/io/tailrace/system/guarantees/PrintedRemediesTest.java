@@ -107,9 +107,9 @@ class PrintedRemediesTest {
         Files.createDirectory(directory.resolve("contracts"));
         writeContract("string");
         pipeline = TestPipeline.migrated(stack, settings -> {
-            SUBSCRIPTIONS.forEach(
-                    name -> settings.subscription(name, "shop.*", "small.*", "late.*", "overflow.*", "timer.*")
-                            .with("subscriptions." + name + ".on-missing-handler", "dead"));
+            SUBSCRIPTIONS.forEach(name -> settings.subscription(
+                            name, "shop.*", "small.*", "late.*", "overflow.*", "timer.*", "mixed.*")
+                    .with("subscriptions." + name + ".on-missing-handler", "dead"));
             return settings.with("topics.partitions", "1")
                     .with("contracts.directory", directory.resolve("contracts").toString())
                     .with("executor.on-missing-handler", "dead")
@@ -191,27 +191,30 @@ class PrintedRemediesTest {
         mend.apply();
         followStatus(reason == Reason.PAYLOAD_UNREADABLE ? " --payload-file " + correctedFile() : "");
 
-        awaitHandled(stops, reason.isInvalidRow() ? List.of(2, 3) : List.of(1, 2, 3));
+        for (Stop stop : stops) {
+            awaitHandled(List.of(stop), reason.isInvalidRow() && !stop.isCommand() ? List.of(2, 3) : List.of(1, 2, 3));
+        }
     }
 
     @Test
     void discardOfAnInvalidRowSparesTheOtherLettersOfItsChannel() throws Exception {
-        Stop invalid = stop("mixed-invalid", "north", List.of(COMMANDS), "not a name", step(1));
-        Stop rejected = stop("mixed-rejected", "south", List.of(COMMANDS), HEALTHY, failing("reject"));
+        Stop invalid = stop("mixed-invalid", "north", List.of(EVENTS), "not a name", step(1));
+        Stop unrouted = stop("mixed-unrouted", "south", List.of(EVENTS), "mixed.order", step(1));
         awaitStopped();
 
         String status = status();
         assertThat(printed(status))
                 .containsExactlyInAnyOrder(
-                        "dlq discard --channel=commands --reason=name-invalid " + invalid.id(),
-                        "dlq replay --channel=commands " + rejected.id());
+                        "dlq discard --channel=events --reason=name-invalid " + invalid.id(),
+                        "dlq replay --channel=events " + unrouted.id());
         assertThat(status.replaceAll("\\s+", " "))
-                .contains("For name-invalid: The row is invalid", "For rejected: Fix the cause", "2 dead (2 stopped)");
+                .contains("For name-invalid: The row is invalid", "For no-route: No route matches");
 
-        MENDED.add(rejected.key());
+        pipeline.configure(settings -> settings.route("mixed.*"));
+        restartRouter();
         followStatus("");
         awaitHandled(List.of(invalid), List.of(2, 3));
-        awaitHandled(List.of(rejected), List.of(1, 2, 3));
+        awaitHandled(List.of(unrouted), List.of(1, 2, 3));
     }
 
     @Test
@@ -276,7 +279,17 @@ class PrintedRemediesTest {
     private Mend invalid(Reason reason, String name, String... column) throws SQLException {
         stopKeys(reason, List.of(EVENTS), name, step(1), column);
         stopKeys(reason, List.of(COMMANDS), name, step(1), column);
-        return () -> {};
+        return () -> {
+            // The printed command must not lose a command that is still invalid, nor one that is corrected.
+            String replay = printed(status()).stream()
+                    .filter(command -> command.contains("--channel=commands"))
+                    .findAny()
+                    .orElseThrow();
+            assertThat(pipeline.runFailing(replay)).contains("insert a corrected row");
+            stack.execute(
+                    "UPDATE tailrace.internal_command SET command_name = '%s', headers = NULL WHERE status = 'DEAD'"
+                            .formatted(HEALTHY));
+        };
     }
 
     private Mend inHandlers(Reason reason, String name, String payload) throws SQLException {
@@ -517,7 +530,14 @@ class PrintedRemediesTest {
 
     private static void startExecutor(String... moreNames) {
         List<String> names = new ArrayList<>(List.of(
-                HEALTHY, "shop.checked", "shop.secret", "small.order", "late.order", "overflow.order", "timer.order"));
+                HEALTHY,
+                "shop.checked",
+                "shop.secret",
+                "small.order",
+                "late.order",
+                "overflow.order",
+                "timer.order",
+                "mixed.order"));
         names.addAll(List.of(moreNames));
         Handlers.Builder handlers = Handlers.builder();
         for (String name : names) {
