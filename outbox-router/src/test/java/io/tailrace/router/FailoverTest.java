@@ -48,7 +48,7 @@ class FailoverTest {
     @Test
     @Tag("long")
     void routerTakesOverAfterASubscriptionWasRemoved(Stack stack) {
-        try (RouterWithTopics shop = new RouterWithTopics(stack, state.resolve("first"), false)) {
+        try (RouterWithTopics shop = new RouterWithTopics(stack, state.resolve("first"), true)) {
             add(shop, "billing");
             add(shop, "shipping");
             try (OutboxRouter other = startOther(shop)) {
@@ -64,7 +64,7 @@ class FailoverTest {
     @Test
     @Tag("long")
     void routerTakesOverAfterASubscriptionWasRenamed(Stack stack) {
-        try (RouterWithTopics shop = new RouterWithTopics(stack, state.resolve("first"), false)) {
+        try (RouterWithTopics shop = new RouterWithTopics(stack, state.resolve("first"), true)) {
             add(shop, "billing");
             try (OutboxRouter other = startOther(shop)) {
                 awaitBothRead(shop, other, "billing");
