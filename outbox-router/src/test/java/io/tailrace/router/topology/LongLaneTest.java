@@ -20,44 +20,20 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Tests that any number of rows can wait behind one dead letter. */
+/** Tests that any number of commands can wait behind one dead letter. */
 @Tag("long")
 class LongLaneTest {
 
-    private static final String DESTINATION = "shop.events.sales";
     private static final String REDELIVERY = "shop.commands.redelivery";
     private static final List<String> IDS =
             IntStream.range(0, 105_000).mapToObj(Integer::toString).toList();
-
-    @Test
-    void oneDiscardFreesAllEventsBehindADeadLetter() {
-        try (RouterTestDriver driver = driver()) {
-            driver.destinations.put(DESTINATION, DestinationStatus.writable(100, 1));
-            driver.sendEvent("poison", "sales.placed", "k");
-            driver.destinations.clear();
-            IDS.forEach(id -> driver.sendEvent(id, "sales.placed", "k"));
-            assertThat(driver.readIds("shop.events.dlq")).hasSize(1);
-
-            Headers discard = RouterTestDriver.rawHeaders("poison", "sales.placed", "k", RecordKind.CONTROL)
-                    .with(SEQ, "1:0")
-                    .with(CONTROL, "discard")
-                    .with(TURN, "0");
-            driver.pipe(driver.topics.retry("events"), discard, "k", null);
-
-            List<String> delivered = new ArrayList<>();
-            do {
-                driver.advance(Duration.ofSeconds(1));
-            } while (delivered.addAll(driver.readIds(DESTINATION)));
-            assertThat(delivered).isEqualTo(IDS);
-        }
-    }
 
     @Test
     void noCommandBehindADeadLetterIsGivenUp() {
         try (RouterTestDriver driver = driver()) {
             driver.reply(RecordKind.DEAD, "dead", "k", 1, "1:1", Map.of(REASON, "rejected", HALTS, "true"));
             IDS.forEach(id -> driver.reply(RecordKind.BEHIND, id, "k", 1, "2:" + id, Map.of(BEHIND, "dead")));
-            assertThat(driver.readIds(REDELIVERY)).hasSize(0);
+            assertThat(driver.readIds(REDELIVERY)).isEmpty();
 
             driver.sendControl("skip", "dead", "k", 2, "1:1", null);
             assertThat(driver.readIds(REDELIVERY)).containsExactly("0");

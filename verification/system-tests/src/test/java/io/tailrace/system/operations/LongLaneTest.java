@@ -27,18 +27,20 @@ import io.tailrace.system.fixture.TestPipeline;
 import io.tailrace.testkit.ChildJvm;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
+import io.tailrace.testkit.TopicReader;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.stream.IntStream;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Tests {@code status} and its remedies in a JVM with 384 MiB of heap, while very many rows wait behind one dead letter in each
- * channel. The parts make the dead letters, and the test writes the waiting rows as the parts would.
+ * channel.
  */
 @RealParts
 @Tag("long")
@@ -51,6 +53,33 @@ class LongLaneTest {
     private static final String REJECTED = "{\"rejectUnless\": \"never\"}";
     private static final int FIRST_OFFSET = 1_000_000;
 
+    @Test
+    void oneDiscardFreesAllEventsBehindADeadLetter(Stack stack) throws Exception {
+        int count = 105_000;
+        try (TestPipeline pipeline = TestPipeline.migrated(stack, settings -> settings.route("shop.*"))) {
+            pipeline.start(PipelineStage.ROUTER, PipelineStage.ENGINE);
+            stack.execute(
+                    "INSERT INTO tailrace.outbox (event_name, ordering_key, payload) VALUES ('unrouted.order', 'k', '0')",
+                    "INSERT INTO tailrace.outbox (event_name, ordering_key, payload)"
+                            + " SELECT 'shop.order', 'k', to_json(n) FROM generate_series(1, %d) n".formatted(count));
+            await().atMost(Duration.ofMinutes(5))
+                    .pollInterval(Duration.ofSeconds(10))
+                    .until(() -> pipeline.run("status").contains(Amounts.number(count) + " rows behind it"));
+            assertThat(pipeline.deadLetters().rowIds(Topics.EVENTS)).hasSize(1);
+
+            assertThat(run(pipeline, "dlq discard --key k")).contains("1 discarded");
+
+            assertThat(stack.reader().awaitCount(count, Duration.ofMinutes(5), pipeline.destination("shop")).stream()
+                            .map(record -> TopicReader.text(record.value()))
+                            .toList())
+                    .isEqualTo(IntStream.rangeClosed(1, count)
+                            .mapToObj(Integer::toString)
+                            .toList());
+            assertThat(pipeline.deadLetters().rowIds(Topics.EVENTS)).isEmpty();
+        }
+    }
+
+    /** The parts make the dead letters, and the test writes the waiting rows as the parts would. */
     @Test
     void verbsWorkInTheirHeapAndListAKeyThatStopsLater(Stack stack) throws Exception {
         TestApplication app = TestApplication.create(stack);
