@@ -1,19 +1,12 @@
 package io.tailrace.router.topology;
 
 import static io.tailrace.contract.header.HeaderName.BEHIND;
-import static io.tailrace.contract.header.HeaderName.CONTROL;
 import static io.tailrace.contract.header.HeaderName.HALTS;
 import static io.tailrace.contract.header.HeaderName.REASON;
-import static io.tailrace.contract.header.HeaderName.SEQ;
-import static io.tailrace.contract.header.HeaderName.TURN;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.RecordKind;
-import io.tailrace.router.routing.DestinationStatus;
 import io.tailrace.router.topology.RouterTestDriver.InstanceSettings;
-import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;

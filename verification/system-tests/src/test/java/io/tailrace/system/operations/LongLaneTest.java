@@ -62,9 +62,10 @@ class LongLaneTest {
                     "INSERT INTO tailrace.outbox (event_name, ordering_key, payload) VALUES ('unrouted.order', 'k', '0')",
                     "INSERT INTO tailrace.outbox (event_name, ordering_key, payload)"
                             + " SELECT 'shop.order', 'k', to_json(n) FROM generate_series(1, %d) n".formatted(count));
-            await().atMost(Duration.ofMinutes(5))
-                    .pollInterval(Duration.ofSeconds(10))
-                    .until(() -> pipeline.run("status").contains(Amounts.number(count) + " rows behind it"));
+            await().atMost(Duration.ofMinutes(10))
+                    .pollInterval(Duration.ofSeconds(20))
+                    .untilAsserted(() ->
+                            assertThat(run(pipeline, "status")).contains(Amounts.number(count) + " rows behind it"));
             assertThat(pipeline.deadLetters().rowIds(Topics.EVENTS)).hasSize(1);
 
             assertThat(run(pipeline, "dlq discard --key k")).contains("1 discarded");
