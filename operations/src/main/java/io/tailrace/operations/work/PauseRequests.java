@@ -18,8 +18,7 @@ import io.tailrace.postgres.IndexPlans;
 import io.tailrace.postgres.Sql;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.time.Duration;
-import java.time.Instant;
+import java.time.OffsetDateTime;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -207,14 +206,14 @@ public final class PauseRequests {
             return mayBeRecent(connection, "SELECT id, command_name AS value FROM ${commands}", "LIKE", like);
         }
         String inbox = "SELECT event_id AS id, event_name AS value FROM ${inbox} WHERE subscription = ?";
-        UUID tomorrow = tomorrow();
+        UUID tomorrow = tomorrow(connection);
         String name = trimmedChannel();
         return isTrue(connection, MAY_BE_RECENT.formatted(inbox, "LIKE"), name, tomorrow, like, like, name, tomorrow)
                 || mayBeRecent(connection, "SELECT id, event_name AS value FROM ${outbox}", "LIKE", like);
     }
 
     private boolean mayBeRecentTenant(Connection connection, String tenant) throws SQLException {
-        UUID tomorrow = tomorrow();
+        UUID tomorrow = tomorrow(connection);
         return mayBeRecent(connection, "SELECT id, tenant_id AS value FROM ${commands}", "=", tenant)
                 || mayBeRecent(connection, "SELECT id, tenant_id AS value FROM ${outbox}", "=", tenant)
                 || (!isCommands()
@@ -228,12 +227,14 @@ public final class PauseRequests {
     }
 
     private boolean mayBeRecent(Connection connection, String rows, String operator, String value) throws SQLException {
-        UUID tomorrow = tomorrow();
+        UUID tomorrow = tomorrow(connection);
         return isTrue(connection, MAY_BE_RECENT.formatted(rows, operator), tomorrow, value, value, tomorrow);
     }
 
-    private static UUID tomorrow() {
-        return TimeIds.before(Instant.now().plus(Duration.ofDays(1)));
+    private static UUID tomorrow(Connection connection) throws SQLException {
+        return TimeIds.before(
+                Sql.one(connection, "SELECT now() + interval '1 day'", row -> row.getObject(1, OffsetDateTime.class))
+                        .toInstant());
     }
 
     private boolean isCommands() {

@@ -44,6 +44,7 @@ class ProtocolRuleTest {
             Map.entry("Scalar", Set.of("null")),
             Map.entry("RecordKind", Set.of("control")), // A kind, not the stage
             Map.entry("DeadLetterAdmin", Set.of("skip", "discard")), // Verbs in an error message
+            Map.entry("DeadLetterConcerns", Set.of("discard")), // A verb of the command line
             Map.entry("ClusterCopy", Set.of("offsets/")), // A note within the keys of a move
             Map.entry("RouterTopology", Set.of("lane")), // A store
             Map.entry("ScheduleText", Set.of("paused")), // A word of a message
