@@ -411,8 +411,6 @@ class DeadLetterPipelineTest {
             topics.remove(pipeline.topics().positions());
             topics.remove(pipeline.topics().history());
             topics.removeIf(topic -> topic.endsWith(".router-offsets"));
-            // The router keeps its history by itself too. A verb could change it only through a topic that is compared.
-            topics.removeIf(topic -> topic.endsWith(".router-past-changelog"));
             for (var topic : admin.describeTopics(topics).allTopicNames().get().values()) {
                 topic.partitions()
                         .forEach(p -> all.put(new TopicPartition(topic.name(), p.partition()), OffsetSpec.latest()));
