@@ -6,6 +6,7 @@ import io.tailrace.operations.RowState;
 import io.tailrace.operations.TypedText;
 import io.tailrace.operations.WorkTable;
 import io.tailrace.operations.work.CommandInfo.Status;
+import io.tailrace.postgres.IndexPlans;
 import io.tailrace.postgres.Sql;
 import java.sql.Connection;
 import java.sql.ResultSet;
@@ -39,8 +40,8 @@ public final class PendingCommands {
     private static final String FAILED_RUNS =
             "CASE l.endings[cardinality(l.endings)] WHEN 'snoozed' THEN 0 ELSE c.attempts + l.unavailable END";
 
-    /** 8 MiB. */
-    private static final int PAGES_PER_STATEMENT = 1_024;
+    /** 2 MiB. Each row that waits in a key costs a look into an index, and the console allows a statement 2 s. */
+    private static final int PAGES_PER_STATEMENT = 256;
 
     /** 16 MiB. A larger table is not counted exactly for a {@link Survey}. */
     private static final int SAMPLE_PAGES = 2_048;
@@ -233,6 +234,9 @@ public final class PendingCommands {
                 String range = RANGE.formatted(states.of(WorkTable.COMMANDS), MANY_RUNS, failedRuns, table, start, end);
                 found.addAll(Sql.list(connection, query.formatted(range), mapper, parameters));
                 end = start;
+                // A transaction would keep its view of the running handlers, and its lock on the table.
+                connection.rollback();
+                IndexPlans.force(connection);
             } while (end > 0 && System.nanoTime() - startNanos < timeLimit.toNanos());
             return new Scan<>(found, end == 0, Duration.ofNanos(System.nanoTime() - startNanos));
         });

@@ -7,6 +7,7 @@ import io.tailrace.contract.record.BreakerScope;
 import io.tailrace.operations.NamedSql;
 import io.tailrace.operations.RowState;
 import io.tailrace.operations.WorkTable;
+import io.tailrace.postgres.IndexPlans;
 import io.tailrace.postgres.Sql;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -74,8 +75,15 @@ public final class StateSql {
         this.limits = limits;
     }
 
-    /** Leaves out the pauses, runs and limits if the role may not read them, so that it can still count the commands. */
+    /**
+     * Leaves out the pauses, runs and limits if the role may not read them, so that it can still count the commands.
+     *
+     * <p>Forces {@link IndexPlans} in the open transaction, or in a new one, which the caller ends. With statistics from
+     * before a backlog, any other transaction could sort a key's whole queue for each of its rows.
+     */
     public static StateSql read(Connection connection, TableNames tables) throws SQLException {
+        connection.setAutoCommit(false);
+        IndexPlans.force(connection);
         return new StateSql(
                 tables,
                 Sql.isTrue(connection, "SELECT has_table_privilege(?, 'SELECT')", tables.qualified("pause")),

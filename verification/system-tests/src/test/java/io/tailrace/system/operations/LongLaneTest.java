@@ -106,6 +106,7 @@ class LongLaneTest {
                     .contains("a-commands at", "z-commands")
                     .doesNotContain("waited in the router")
                     .containsPattern("stopped keys +6\n");
+            assertThat(run(pipeline, "commands names")).contains("shop.work");
             assertThat(run(pipeline, "keys")).contains("z-events", "z-commands", "z-billing");
             assertThat(run(pipeline, "trace " + new UUID(1, ROWS))).contains("Waits behind an earlier row");
             assertThat(run(pipeline, "dlq skip --key a-events --dry-run")).contains("unblocks " + ROWS + " newer rows");
