@@ -105,7 +105,7 @@ final class CliErrorHandler implements IExecutionExceptionHandler, IParameterExc
     private static String message(ParameterException error) {
         CommandLine commandLine = error.getCommandLine();
         if (error instanceof UnmatchedArgumentException unmatched) {
-            String argument = unmatched.getUnmatched().get(0);
+            String argument = unmatched.getUnmatched().getFirst();
             if (unmatched.isUnknownOption()) {
                 return unknownArgumentMessage("option", argument, unmatched.getSuggestions());
             }

@@ -24,14 +24,14 @@ final class ManPage {
     /** Takes the root command, followed by the verbs. */
     static String of(List<CommandSpec> commands) {
         ManPage page = new ManPage();
-        page.describe(commands.get(0));
+        page.describe(commands.getFirst());
         page.roff.append(".SH VERBS\n");
         for (CommandSpec verb : commands.subList(1, commands.size())) {
             page.roff.append(".SS ").append(escape(verb.qualifiedName()));
             page.describe(verb);
         }
         page.roff.append(".SH EXIT STATUS\n");
-        commands.get(0).usageMessage().exitCodeList().forEach(page::item);
+        commands.getFirst().usageMessage().exitCodeList().forEach(page::item);
         page.roff.append(".SH ENVIRONMENT\n");
         page.item("TAILRACE_CONFIG", "The default configuration file.");
         page.item("TAILRACE_CLASSPATH", "Jars with handlers or login plug-ins, to add to the class path.");

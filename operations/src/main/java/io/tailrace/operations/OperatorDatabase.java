@@ -105,7 +105,7 @@ public final class OperatorDatabase {
 
     /** Runs a query that always returns a row. */
     public <T> T one(String operation, String sql, Sql.RowMapper<T> mapper, Object... parameters) {
-        return list(operation, sql, mapper, parameters).get(0);
+        return list(operation, sql, mapper, parameters).getFirst();
     }
 
     /**

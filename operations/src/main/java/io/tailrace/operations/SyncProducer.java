@@ -54,7 +54,7 @@ public final class SyncProducer implements AutoCloseable {
             sent.add(producer().send(record));
         }
         if (!sent.isEmpty()) {
-            await(sent, records.get(0).topic());
+            await(sent, records.getFirst().topic());
         }
     }
 

@@ -193,8 +193,8 @@ final class ChangeQueue {
     /** Only a transaction that fills a batch by itself may be split, because its commands are sorted together. */
     private boolean wouldSplitTransaction(List<WalChange> batch) {
         long next = changes.element().location().txId();
-        return next == batch.get(batch.size() - 1).location().txId()
-                && next != batch.get(0).location().txId();
+        return next == batch.getLast().location().txId()
+                && next != batch.getFirst().location().txId();
     }
 
     private void awaitBatch(long notBeforeNanos) throws InterruptedException {

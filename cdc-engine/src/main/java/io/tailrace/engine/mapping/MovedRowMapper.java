@@ -62,7 +62,7 @@ final class MovedRowMapper {
 
     private EventRouterConverter.Converted convert(@Nullable Bytes payload) {
         List<@Nullable String> fields = MovedTable.parseRow(payload == null ? "" : payload.utf8());
-        String id = String.valueOf(fields.get(0));
+        String id = String.valueOf(fields.getFirst());
         return converters.computeIfAbsent(id, this::load).convert(fields.subList(1, fields.size()));
     }
 

@@ -49,7 +49,7 @@ record PublicationRules(String name, TableNames tables) {
         boolean tablesKept = capturedTables(publication)
                 .allMatch(table -> entries.contains(table.version())
                         || table.predecessors().containsAll(entries));
-        if (version.isEmpty() || (known.get(0).equals(publication.version()) && tablesKept)) {
+        if (version.isEmpty() || (known.getFirst().equals(publication.version()) && tablesKept)) {
             return Optional.empty();
         }
         return Optional.of(

@@ -204,7 +204,7 @@ public final class BatchPublisher implements WalStream.ChangeSink {
         if (pending.commits.isEmpty() || nanoTime.getAsLong() - pending.startNanos >= MAX_TRANSACTION_NANOS) {
             return false;
         }
-        WalLocation last = pending.commits.get(pending.commits.size() - 1);
+        WalLocation last = pending.commits.getLast();
         return pending.followsFullTransaction
                 || commandSorter.isBackdated()
                 || progress.databaseNowMicros() - last.commitMicros() > BACKLOG_AGE_MICROS;
@@ -310,7 +310,7 @@ public final class BatchPublisher implements WalStream.ChangeSink {
         PendingBatch finished = pending;
         OptionalLong marked = OptionalLong.empty();
         if (!finished.commits.isEmpty()) {
-            WalLocation last = finished.commits.get(finished.commits.size() - 1);
+            WalLocation last = finished.commits.getLast();
             cursor.recordCommitTime(last.commitMicros() / 1_000);
             marked = sendMarks(last);
         }
@@ -384,7 +384,7 @@ public final class BatchPublisher implements WalStream.ChangeSink {
                 }
             });
             WalLocation location = mapped.location();
-            if (commits.isEmpty() || commits.get(commits.size() - 1).txId() != location.txId()) {
+            if (commits.isEmpty() || commits.getLast().txId() != location.txId()) {
                 commits.add(location);
             }
         }

@@ -74,7 +74,7 @@ record DroppedMarkers(KafkaConfig kafka, Topics names, int rawPartitions) {
             LOG.warn(
                     "Kafka has dropped a commit marker (KAFKA-20734). The rows are delivered with the next row of their"
                             + " partition: transactionalId={} partitions={}",
-                    hanging.get(0).transactionalId(),
+                    hanging.getFirst().transactionalId(),
                     hanging);
             return;
         }
@@ -94,7 +94,7 @@ record DroppedMarkers(KafkaConfig kafka, Topics names, int rawPartitions) {
     private static KafkaException needsOperator(List<HangingTransaction> hanging) {
         return new KafkaException(("a transaction of %s hangs in %s (KAFKA-20734), and writing on could double or lose"
                         + " its rows. See 'Hanging transactions' in docs/run/outages.md")
-                .formatted(hanging.get(0).transactionalId(), hanging));
+                .formatted(hanging.getFirst().transactionalId(), hanging));
     }
 
     /** The append times of different partitions say nothing about the order of the sends. */

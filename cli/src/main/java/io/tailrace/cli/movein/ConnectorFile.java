@@ -70,7 +70,7 @@ final class ConnectorFile {
                 .toList();
         List<Map<String, String>> chosen = prefer(prefer(named, "PostgresConnector"), "EventRouter");
         if (chosen.size() == 1) {
-            return chosen.get(0);
+            return chosen.getFirst();
         }
         List<String> names = (chosen.isEmpty() ? connectors : chosen)
                 .stream().map(options -> options.getOrDefault("name", "")).toList();

@@ -67,7 +67,7 @@ record OutboxTable(String schema, String name, String qualified) {
                             .formatted(
                                     tables.stream().map(OutboxTable::qualified).toList()));
         }
-        return tables.get(0);
+        return tables.getFirst();
     }
 
     MovedTable define(Connection connection, ConnectorConfig connector) throws SQLException {

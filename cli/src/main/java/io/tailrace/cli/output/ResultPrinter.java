@@ -154,7 +154,7 @@ public final class ResultPrinter {
             printList(items, toRow, table, emptyMessage);
             return;
         }
-        for (String field : toRow.apply(items.get(0)).keySet()) {
+        for (String field : toRow.apply(items.getFirst()).keySet()) {
             table = table.whole(
                     ValueText.label(field), item -> toRow.apply(item).get(field));
         }

@@ -59,7 +59,7 @@ public final class Table<T> {
 
     /** Lets a narrow terminal omit the column that was added last. Such columns get room from left to right. */
     public Table<T> optional() {
-        Column<T> last = columns.get(columns.size() - 1);
+        Column<T> last = columns.getLast();
         return new Table<>(columns.subList(0, columns.size() - 1))
                 .with(new Column<>(last.heading(), last.kind(), true, last.cell()));
     }

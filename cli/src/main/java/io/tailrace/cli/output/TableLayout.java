@@ -67,7 +67,7 @@ final class TableLayout<T> {
 
     /** A note gets up to two lines, because an error often names its cause last. */
     private static void printBelow(String note, int room, PrintWriter out) {
-        String first = TextWidth.wrap(note, room).get(0);
+        String first = TextWidth.wrap(note, room).getFirst();
         Stream.of(first, note.substring(first.length()).strip())
                 .filter(line -> !line.isEmpty())
                 .forEach(line -> out.println(GAP + TextWidth.cut(line, room)));

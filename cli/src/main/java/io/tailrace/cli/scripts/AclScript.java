@@ -53,16 +53,16 @@ public final class AclScript {
     private static String command(List<List<Acl>> resources) {
         return resources.stream()
                 .map(acls -> " --%s %s"
-                        .formatted(acls.get(0).type(), Shell.quoted(acls.get(0).name())))
-                .collect(joining("", options(resources.get(0)), "\n"));
+                        .formatted(acls.getFirst().type(), Shell.quoted(acls.getFirst().name())))
+                .collect(joining("", options(resources.getFirst()), "\n"));
     }
 
     private static Object commandWithoutNames(List<Acl> ofResource) {
-        return List.of(options(ofResource), ofResource.get(0).type());
+        return List.of(options(ofResource), ofResource.getFirst().type());
     }
 
     private static String options(List<Acl> ofResource) {
-        Acl first = ofResource.get(0);
+        Acl first = ofResource.getFirst();
         return "kafka-acls.sh --bootstrap-server %s --add --allow-principal %s%s%s"
                 .formatted(
                         Shell.CONNECTION,

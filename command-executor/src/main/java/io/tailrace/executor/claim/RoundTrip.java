@@ -40,7 +40,7 @@ final class RoundTrip {
     /** The first row of the last query. */
     <T> Optional<T> first(Connection connection, Sql.RowMapper<T> mapper) throws SQLException {
         List<T> rows = list(connection, mapper);
-        return rows.isEmpty() ? Optional.empty() : Optional.of(rows.get(0));
+        return rows.isEmpty() ? Optional.empty() : Optional.of(rows.getFirst());
     }
 
     /** Whether the last query returns a row whose first column is true. */

@@ -130,7 +130,7 @@ public final class SharedClaim {
                 .map(claim -> Objects.requireNonNull(rows.get(claim.id())))
                 .toList();
         RoundTrip trip = new RoundTrip().add(PLAN_BY_KEY);
-        statements.addCompletion(trip, connection, done, ran.get(0).xid());
+        statements.addCompletion(trip, connection, done, ran.getFirst().xid());
         return trip.isTrue(connection);
     }
 }

@@ -292,7 +292,7 @@ public final class ExecutorConsumer implements AutoCloseable {
             TopicPartition partition = assignment.partition();
             List<ConsumerRecord<byte[], byte[]>> polled = records.records(partition);
             long end = endOf(assignment);
-            long last = polled.isEmpty() ? -1 : polled.get(polled.size() - 1).offset();
+            long last = polled.isEmpty() ? -1 : polled.getLast().offset();
             if (positions.getOrDefault(partition, last + 1) > end) {
                 polled = polled.stream().filter(record -> record.offset() < end).toList();
                 consumer.seek(partition, end);

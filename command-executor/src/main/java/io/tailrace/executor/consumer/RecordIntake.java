@@ -44,10 +44,10 @@ final class RecordIntake {
      * @param lag how many offsets of the partition follow these records
      */
     void enqueue(PartitionAssignment assignment, List<ConsumerRecord<byte[], byte[]>> records, LongSupplier lag) {
-        assignment.recordEnd(() -> records.get(records.size() - 1).offset() + 1 + lag.getAsLong());
+        assignment.recordEnd(() -> records.getLast().offset() + 1 + lag.getAsLong());
         OffsetTracker tracker = assignment.offsetTracker();
         List<QueuedRecord> due = new ArrayList<>(records.size());
-        assignment.recordPoll(records.get(0).offset());
+        assignment.recordPoll(records.getFirst().offset());
         long now = nowMillis();
         for (ConsumerRecord<byte[], byte[]> record : records) {
             if (!decoder.accepts(record)) {

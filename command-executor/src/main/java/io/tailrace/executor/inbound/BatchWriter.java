@@ -165,7 +165,7 @@ final class BatchWriter {
             }
             connection.rollback(before);
             if (rows.size() == 1) {
-                standIns.add(standInFor(rows.get(0).mark(), e));
+                standIns.add(standInFor(rows.getFirst().mark(), e));
             } else {
                 bisect(rows.subList(0, rows.size() / 2), inserted, standIns);
                 bisect(rows.subList(rows.size() / 2, rows.size()), inserted, standIns);

@@ -148,7 +148,7 @@ final class InboundConsumer implements AutoCloseable {
     /** Returns the position after all of a poll. It also passes markers and aborted records, which no poll returns. */
     Position positionAfter(ConsumerRecords<byte[], byte[]> polled, TopicPartition partition, Position stored) {
         List<ConsumerRecord<byte[], byte[]>> records = polled.records(partition);
-        Position afterRecords = records.isEmpty() ? stored : after(records.get(records.size() - 1), stored);
+        Position afterRecords = records.isEmpty() ? stored : after(records.getLast(), stored);
         long offset;
         try {
             offset = Objects.requireNonNull(client).position(partition, Duration.ZERO);

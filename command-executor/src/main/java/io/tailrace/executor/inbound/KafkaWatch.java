@@ -160,7 +160,7 @@ final class KafkaWatch implements AutoCloseable {
             if (!unstarted.isEmpty()) {
                 return Optional.of(
                         "subscription %s has from: latest and has never run, so it would skip these events; start an executor with its handlers"
-                                .formatted(unstarted.get(0)));
+                                .formatted(unstarted.getFirst()));
             }
             return Optional.empty();
         } catch (KafkaException e) {

@@ -98,7 +98,7 @@ final class TopicGates {
     /** Refuses the topics of positions that Kafka no longer has. */
     void refuseOutOfRange(List<Position> lost) throws SQLException {
         for (List<Position> ofTopic : byTopic(lost).values()) {
-            Optional<Topic> now = watch.describe(ofTopic.get(0).topic());
+            Optional<Topic> now = watch.describe(ofTopic.getFirst().topic());
             if (now.isPresent()) {
                 table.refuse(ofTopic, isOf(now.get(), ofTopic) ? EXPIRED : RECREATED);
             }

@@ -29,7 +29,7 @@ final class Waiter {
     Waiter(List<Bucket> buckets, long now) {
         this.buckets = new ArrayList<>(buckets);
         this.since = now;
-        this.blocker = buckets.get(0);
+        this.blocker = buckets.getFirst();
         this.blockedSince = now;
     }
 

@@ -137,7 +137,7 @@ public final class PauseManager implements AutoCloseable {
         }
         return open.isEmpty() || breakers.admits(row, open)
                 ? enabled.map(found -> new RowDecision.RunHandler(found, null))
-                : Optional.of(new RowDecision.Pause(open.get(0), null));
+                : Optional.of(new RowDecision.Pause(open.getFirst(), null));
     }
 
     /** A breaker's probe may be a row of a paused tenant. The other tenants must not wait until it is abandoned. */

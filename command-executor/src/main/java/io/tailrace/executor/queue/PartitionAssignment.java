@@ -87,7 +87,7 @@ public final class PartitionAssignment {
             oldest++;
         }
         batches.subList(0, oldest).clear();
-        return batches.isEmpty() ? OptionalLong.empty() : OptionalLong.of(batches.get(0).nanos);
+        return batches.isEmpty() ? OptionalLong.empty() : OptionalLong.of(batches.getFirst().nanos);
     }
 
     private record PolledBatch(long offset, long nanos) {}

@@ -123,7 +123,7 @@ public final class HandlerWatchdog implements AutoCloseable {
         return new Health(
                 Health.State.WAITING,
                 "a handler is still running after its timeout and ignores the interrupt: rowId=%s name=%s%s"
-                        .formatted(runs.get(0).rowId, SafeText.of(runs.get(0).name), more));
+                        .formatted(runs.getFirst().rowId, SafeText.of(runs.getFirst().name), more));
     }
 
     private List<WatchedRun> stuckRuns() {

@@ -96,8 +96,8 @@ final class SharedTransaction {
         }
         // The interceptors set the transaction up for the first record, so rows that differ from it stay out.
         group = ofRecords;
-        tasks.get(0).runAlone();
-        RunDetails first = chain.predict(tasks.get(0).record()).orElse(null);
+        tasks.getFirst().runAlone();
+        RunDetails first = chain.predict(tasks.getFirst().record()).orElse(null);
         return first == null
                 ? RunChain.SKIPPED
                 : chain.around(first, refusal -> {
@@ -184,13 +184,13 @@ final class SharedTransaction {
         try {
             isCompleted = locked.complete(ran.stream().map(Row::claim).toList());
             if (isCompleted) {
-                open.commit(ran.get(0).claim().xid());
+                open.commit(ran.getFirst().claim().xid());
             }
             end();
             return isCompleted ? new RowDecision.Complete() : ROLLED_BACK;
         } catch (SQLException error) {
             if (!isCompleted && UNIQUE_VIOLATION.equals(error.getSQLState())) {
-                sharing.exclude(ran.get(0).claim(), "it writes its events to the inbox itself");
+                sharing.exclude(ran.getFirst().claim(), "it writes its events to the inbox itself");
             }
             return fail(error);
         }

@@ -281,7 +281,7 @@ public final class ScheduleKeeper implements AutoCloseable {
             return advancedAll;
         } catch (SQLException e) {
             if (steps.size() == 1 || table.connection().isClosed()) {
-                reportOrThrow(table, steps.get(0).name(), e);
+                reportOrThrow(table, steps.getFirst().name(), e);
                 return true;
             }
             int half = steps.size() / 2;

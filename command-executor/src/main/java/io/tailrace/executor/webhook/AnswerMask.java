@@ -107,7 +107,7 @@ final class AnswerMask {
     private static List<Decoded> decodingsOf(String text) {
         List<Decoded> all = new ArrayList<>();
         all.add(new Decoded(text, IntStream.rangeClosed(0, text.length()).toArray()));
-        STEPS.forEach(step -> all.add(all.get(all.size() - 1).after(step)));
+        STEPS.forEach(step -> all.add(all.getLast().after(step)));
         return all;
     }
 

@@ -91,7 +91,7 @@ public final class Commands {
      *     the command would be dropped as the duplicate of a command with another name
      */
     public UUID schedule(Connection connection, Command command) throws SQLException {
-        return scheduleAll(connection, List.of(command)).get(0);
+        return scheduleAll(connection, List.of(command)).getFirst();
     }
 
     /**
@@ -100,7 +100,7 @@ public final class Commands {
      * @param runAt by the database's clock, in the years −4711 to 294276; {@link Instant#MAX} to wait until rescheduled
      */
     public UUID schedule(Connection connection, Command command, Instant runAt) throws SQLException {
-        return scheduleAll(connection, List.of(command), runAt).get(0);
+        return scheduleAll(connection, List.of(command), runAt).getFirst();
     }
 
     /**
@@ -109,7 +109,7 @@ public final class Commands {
      * @param delay from now, 0 to 36,525 days
      */
     public UUID schedule(Connection connection, Command command, Duration delay) throws SQLException {
-        return scheduleAll(connection, List.of(command), delay).get(0);
+        return scheduleAll(connection, List.of(command), delay).getFirst();
     }
 
     /** Schedules an object with {@link TailraceCommand} to run after the commit and returns the command's id. */

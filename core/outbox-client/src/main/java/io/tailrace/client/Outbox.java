@@ -60,7 +60,7 @@ public final class Outbox {
      *     limit of {@code tailrace.emit}; PostgreSQL then aborts the transaction
      */
     public UUID publish(Connection connection, Event event) throws SQLException {
-        return publishAll(connection, List.of(event)).get(0);
+        return publishAll(connection, List.of(event)).getFirst();
     }
 
     /** Publishes an object with {@link TailraceEvent} and returns the event's id. */

@@ -159,7 +159,7 @@ final class RowBatch {
     /** Returns the name that all rows have; null if they differ. */
     @Nullable
     String commonName() {
-        String first = rows.get(0).name();
+        String first = rows.getFirst().name();
         return rows.stream().allMatch(row -> Objects.equals(first, row.name())) ? first : null;
     }
 
@@ -189,17 +189,17 @@ final class RowBatch {
         if (plain == null || rows.isEmpty()) {
             return query(connection, sql, origin);
         }
-        UUID given = rows.get(rows.size() - 1).content().id();
+        UUID given = rows.getLast().content().id();
         Optional<UUID> id =
                 rows.size() > 1 ? Optional.empty() : Optional.ofNullable(given).or(ids::next);
         if (id.isPresent()) {
-            plain.write(connection, id.get(), rows.get(0), origin);
+            plain.write(connection, id.get(), rows.getFirst(), origin);
             return List.of(new Written(id.get(), null));
         }
         Instant sent = ids.now();
         List<Written> results = query(connection, sql, origin);
         if (given == null) {
-            ids.follow(results.get(results.size() - 1).id(), sent);
+            ids.follow(results.getLast().id(), sent);
         }
         return results;
     }
@@ -240,12 +240,12 @@ final class RowBatch {
                 .toArray(byte[][]::new);
         int position = 0;
         if (rows.size() == 1) {
-            for (String text : chunk.get(0).texts()) {
+            for (String text : chunk.getFirst().texts()) {
                 statement.setString(++position, text);
             }
             statement.setBytes(++position, binaries[0]);
         } else {
-            while (position < chunk.get(0).texts().size()) {
+            while (position < chunk.getFirst().texts().size()) {
                 int column = position;
                 Object[] texts =
                         chunk.stream().map(row -> row.texts().get(column)).toArray(String[]::new);

@@ -51,7 +51,7 @@ final class RowWriter {
             List<RowBatch.Written> written = batch.write(
                     connection, sql, context.map(own -> withTrace(origin, own)).orElse(origin), ids);
             if (batch.size() == 1) {
-                span.set("messaging.message.id", written.get(0).id().toString());
+                span.set("messaging.message.id", written.getFirst().id().toString());
             }
             return written;
         } catch (SQLException | RuntimeException e) {

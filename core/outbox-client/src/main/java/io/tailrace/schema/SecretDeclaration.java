@@ -29,7 +29,7 @@ public final class SecretDeclaration implements AutoCloseable {
 
     /** Uses the tables of the configuration's first source. */
     public SecretDeclaration(TailraceConfig config, DataSource connections) {
-        this.table = new SecretTable(config.sources().get(0).tables());
+        this.table = new SecretTable(config.sources().getFirst().tables());
         this.secrets = config.redact().declared();
         this.connections = connections;
         this.isStored = secrets.isEmpty();

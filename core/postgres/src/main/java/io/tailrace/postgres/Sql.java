@@ -52,7 +52,7 @@ public final class Sql {
             Connection connection, String sql, RowMapper<T> mapper, @Nullable Object... parameters)
             throws SQLException {
         List<T> rows = list(connection, sql, mapper, parameters);
-        return rows.isEmpty() ? Optional.empty() : Optional.of(rows.get(0));
+        return rows.isEmpty() ? Optional.empty() : Optional.of(rows.getFirst());
     }
 
     /** The rows of the last query among the statements in {@code sql}. Throws as {@link #runConfirmed} does. */

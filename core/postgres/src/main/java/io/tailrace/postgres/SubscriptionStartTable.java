@@ -151,7 +151,7 @@ public final class SubscriptionStartTable {
                 skip(of, source, events),
                 events.size() < SCAN_ROWS
                         ? Optional.empty()
-                        : Optional.of(events.get(events.size() - 1).id()));
+                        : Optional.of(events.getLast().id()));
     }
 
     /** Cancels each event for the subscriptions that began after it, unless it has an inbox row. Returns the new rows' number. */

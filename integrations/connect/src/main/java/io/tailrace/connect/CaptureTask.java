@@ -120,7 +120,7 @@ public final class CaptureTask extends SourceTask {
         }
         List<SourceRecord> transaction = running.handover().take(POLL_TIMEOUT);
         if (!transaction.isEmpty()) {
-            context.transactionContext().commitTransaction(transaction.get(transaction.size() - 1));
+            context.transactionContext().commitTransaction(transaction.getLast());
         }
         return transaction;
     }

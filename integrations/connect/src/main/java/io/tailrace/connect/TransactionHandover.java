@@ -79,7 +79,7 @@ final class TransactionHandover {
     private synchronized void offerAndAwait(Sink sink, List<SourceRecord> records) {
         if (!stopped && !sink.closed) {
             offered = records;
-            uncommitted = records.get(records.size() - 1);
+            uncommitted = records.getLast();
             notifyAll();
         }
         try {
@@ -149,7 +149,7 @@ final class TransactionHandover {
         public void commit() {
             // Connect shows this offset, but the engine resumes from the position's own record.
             Map<String, String> offset = Map.of(
-                    "position", new String(records.get(records.size() - 1).value(), StandardCharsets.UTF_8));
+                    "position", new String(records.getLast().value(), StandardCharsets.UTF_8));
             List<SourceRecord> transaction = records.stream()
                     .map(record -> toSourceRecord(record, offset))
                     .toList();

@@ -85,7 +85,7 @@ final class PostgresPassword {
             if (shared && !SHARED_FILES.contains(file)) {
                 SHARED_FILES.removeIf(Files::notExists);
                 SHARED_FILES.add(file);
-                System.setProperty(DRIVER_PROPERTY, SHARED_FILES.get(0).toString());
+                System.setProperty(DRIVER_PROPERTY, SHARED_FILES.getFirst().toString());
             }
         }
     }
@@ -99,7 +99,7 @@ final class PostgresPassword {
             if (SHARED_FILES.isEmpty()) {
                 System.clearProperty(DRIVER_PROPERTY);
             } else {
-                System.setProperty(DRIVER_PROPERTY, SHARED_FILES.get(0).toString());
+                System.setProperty(DRIVER_PROPERTY, SHARED_FILES.getFirst().toString());
             }
         }
     }

@@ -155,7 +155,7 @@ public final class Tailrace implements AutoCloseable {
     public TailraceClient client() {
         return TailraceClient.builder()
                 .json(RoundTrip.writer(handlers))
-                .tables(config.sources().get(0).tables())
+                .tables(config.sources().getFirst().tables())
                 .tracing(tracing)
                 .outboxMode(config.outbox().mode())
                 .build();

@@ -47,7 +47,7 @@ public final class Found<R extends Named> extends AbstractList<R> {
             throw new AssertionError(
                     "expected one " + description + ", there " + describeCount(rows.size()) + "." + describeAll());
         }
-        return rows.get(0);
+        return rows.getFirst();
     }
 
     /**

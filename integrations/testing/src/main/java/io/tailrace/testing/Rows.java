@@ -174,19 +174,19 @@ final class Rows {
     int countPending(Connection connection, List<UUID> ids) throws SQLException {
         String sql = "SELECT count(*) FROM " + commands + " WHERE status = 'PENDING' AND id = ANY (?)";
         return list(connection, sql, row -> row.getInt(1), array(connection, ids))
-                .get(0);
+                .getFirst();
     }
 
     /** Returns the place after the highest one in the row's table. */
     Place nextPlace(Connection connection, Due due) throws SQLException {
         String sql = "SELECT coalesce(max(place) + 1, 0) FROM " + (due.isCommand() ? commands : inbox);
-        return list(connection, sql, row -> Place.unpacked(row.getLong(1))).get(0);
+        return list(connection, sql, row -> Place.unpacked(row.getLong(1))).getFirst();
     }
 
     /** Returns the database's real time, regardless of the test clock. */
     Instant now(Connection connection) throws SQLException {
         return list(connection, "SELECT pg_catalog.clock_timestamp() AS now", row -> readInstant(row, "now"))
-                .get(0);
+                .getFirst();
     }
 
     /** Shifts the times at which a row and its retry are due. */

@@ -38,7 +38,7 @@ final class SqlClock {
     /** Creates the functions if they do not exist, and returns whether it did. */
     static boolean install(Connection connection) throws SQLException {
         String exists = "SELECT to_regprocedure('" + SCHEMA + ".statement_timestamp()') IS NOT NULL";
-        if (!Rows.list(connection, exists, row -> row.getBoolean(1)).get(0)) {
+        if (!Rows.list(connection, exists, row -> row.getBoolean(1)).getFirst()) {
             try (Statement statement = connection.createStatement()) {
                 statement.execute(String.join(";", INSTALL_STATEMENTS));
             }
@@ -55,7 +55,7 @@ final class SqlClock {
     static <T, E extends Exception> T withOffset(Connection connection, Duration offset, Work<T, E> work)
             throws E, SQLException {
         String originalPath = Rows.list(connection, "SHOW search_path", row -> row.getString(1))
-                .get(0);
+                .getFirst();
         Rows.setLocal(connection, OFFSET_SETTING, offset.toString());
         Rows.setLocal(
                 connection,

@@ -393,7 +393,7 @@ public final class TailraceTesting {
         /** Replaces tables, schedules, subscriptions, inbounds, contracts and executor settings. No connection is used. */
         public Builder config(TailraceConfig settings) {
             this.config = settings;
-            return tables(settings.sources().get(0).tables()).schedules(settings.schedules());
+            return tables(settings.sources().getFirst().tables()).schedules(settings.schedules());
         }
 
         /** Checks events against the contracts in a directory or {@code classpath:} location, as a router does. */

@@ -31,7 +31,7 @@ record TestExecutor(
                     throw new IllegalStateException(
                             ("rows are still due after %d rounds; check for a handler that keeps scheduling commands without a "
                                             + "delay, or publishes the event that it handles. Last run: %s")
-                                    .formatted(MAX_ROUNDS, all.get(all.size() - 1)));
+                                    .formatted(MAX_ROUNDS, all.getLast()));
                 }
                 previousCount = all.size();
                 for (Rows.Due row : read(findDue)) {

@@ -50,7 +50,7 @@ final class TestInbound {
                 sent.headers(),
                 Optional.empty());
         List<ReceivedRow> stored = SingleRecordReceiver.store(
-                connection, config.eachSource().get(0), config.router().routes(), record, topicId);
+                connection, config.eachSource().getFirst(), config.router().routes(), record, topicId);
         List<UUID> ids = stored.stream().map(ReceivedRow::id).toList();
         received.addAll(ids);
         for (ReceivedRow row : stored) {

@@ -74,7 +74,7 @@ public final class ContractTrial {
                 .collect(Collectors.groupingBy(Contract::name))
                 .forEach((name, versions) -> {
                     if (versions.size() == 1 && !selection.wholeNames().contains(name)) {
-                        proposals.put(name, versions.get(0));
+                        proposals.put(name, versions.getFirst());
                     }
                 });
     }

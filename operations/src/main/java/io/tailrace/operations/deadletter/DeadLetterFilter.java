@@ -133,7 +133,7 @@ public record DeadLetterFilter(
             if (letters.size() > 1 && rowIds.contains(rowId)) {
                 throw new OperationFailedException(
                         "%s dead letters of %s have the row id %s: name each by its letter id, which 'tailrace dlq list --id %s' prints"
-                                .formatted(letters.size(), letters.get(0).channel(), rowId, rowId));
+                                .formatted(letters.size(), letters.getFirst().channel(), rowId, rowId));
             }
         });
     }

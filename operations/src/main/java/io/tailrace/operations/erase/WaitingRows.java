@@ -122,7 +122,7 @@ record WaitingRows(List<Lane> lanes) {
                                     ? " with the key " + SafeText.of(lane.key().key())
                                     : "",
                             ShellText.commandLine(
-                                    List.of("trace", lane.rows().get(0).id()))));
+                                    List.of("trace", lane.rows().getFirst().id()))));
         }
         if (lanes.size() > MAX_NAMED_LANES) {
             lines.add("It also holds rows of %s."

@@ -118,7 +118,7 @@ final class InboxReconciler {
     }
 
     static InboxReconciler of(TailraceConfig config, SubscriptionConfig subscription, boolean dryRun) {
-        return of(config, List.of(subscription), dryRun).get(0);
+        return of(config, List.of(subscription), dryRun).getFirst();
     }
 
     /**

@@ -235,7 +235,7 @@ public final class SubscriptionRenamer {
                 throw new StartRefused(
                         ("the inbox has lost the rows of %d of the waiting events of %s, such as %s. Under the old name,"
                                         + " run tailrace reconcile --since, or let them finish, and then rename it")
-                                .formatted(lost.size(), from, lost.get(0)));
+                                .formatted(lost.size(), from, lost.getFirst()));
             }
         }
     }
@@ -247,7 +247,7 @@ public final class SubscriptionRenamer {
             throw new StartRefused(
                     ("the raw topic and the outbox no longer have %d of the waiting and dead events of %s, such as %s."
                                     + " Under the old name, let them finish, or replay or discard them, and then rename it")
-                            .formatted(lost.size(), from, lost.get(0)));
+                            .formatted(lost.size(), from, lost.getFirst()));
         }
     }
 

@@ -94,7 +94,7 @@ final class CommandDeadLetters {
         int remaining = letters.size();
         try {
             for (List<DeadLetter> sourceLetters : groups.values()) {
-                CommandDeadLetters source = sources.get(sourceOf.apply(sourceLetters.get(0)));
+                CommandDeadLetters source = sources.get(sourceOf.apply(sourceLetters.getFirst()));
                 ActionReport report = source == null
                         ? ActionReport.complete(
                                 request,
@@ -318,7 +318,7 @@ final class CommandDeadLetters {
             case RUNNING -> new LetterResult(evaluated.letter(), Outcome.RUNNING, "", evaluated.newer());
             case DUPLICATE -> evaluated.asDuplicateOf(rows.duplicateOf(connection, id));
             // The row has changed since it was read.
-            default -> finish(evaluate(List.of(evaluated.letter())).get(0));
+            default -> finish(evaluate(List.of(evaluated.letter())).getFirst());
         };
     }
 

@@ -112,14 +112,14 @@ final class NewerEventCounter {
             Map<TopicPartition, Long> routerOffsets,
             Set<String> deadLetterIds,
             ScanLimit limit) {
-        int present = partitionOf(letters.get(0), history.count());
+        int present = partitionOf(letters.getFirst(), history.count());
         LaneIndex waiting =
                 LaneIndex.of(letters.stream().map(NewerEventCounter::keyOf).collect(Collectors.toSet()));
         boolean isComplete = waiting.read(
                 scanner, new TopicPartition(StoredRowPrefix.changelog(config.namespace()), present), limit);
         Tally tally = new Tally(letters, deadLetterIds, waiting, present);
         Set<String> trimmed = new HashSet<>();
-        for (int partition : history.partitionsOf(recordKey(letters.get(0)))) {
+        for (int partition : history.partitionsOf(recordKey(letters.getFirst()))) {
             Map<String, Long> firsts = firstNewerOffsets(history, letters, partition);
             // A waiting event that the index lacks would count as delivered.
             if (firsts.isEmpty() || !waiting.isComplete()) {

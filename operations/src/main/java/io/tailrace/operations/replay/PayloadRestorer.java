@@ -104,7 +104,7 @@ final class PayloadRestorer implements AutoCloseable {
                         (mustRestore(letter) || mayNeedOutbox(letter)) && sources.containsKey(letter.source()))
                 .collect(Collectors.groupingBy(DeadLetter::source));
         topicSizeError =
-                bySource.isEmpty() ? "" : checkTopicSizes(letters.get(0).channel());
+                bySource.isEmpty() ? "" : checkTopicSizes(letters.getFirst().channel());
         Set<String> sharedIds = letters.stream()
                 .filter(letter -> !letter.key().equals(letter.rowId()))
                 .map(DeadLetter::rowId)

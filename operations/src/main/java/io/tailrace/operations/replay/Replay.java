@@ -281,7 +281,7 @@ public final class Replay {
                     .collect(Collectors.groupingBy(LetterResult::outcome, TreeMap::new, Collectors.toList()))
                     .values()
                     .stream()
-                    .map(alike -> alike.size() + " " + alike.get(0).label())
+                    .map(alike -> alike.size() + " " + alike.getFirst().label())
                     .collect(Collectors.joining(", "));
         }
 

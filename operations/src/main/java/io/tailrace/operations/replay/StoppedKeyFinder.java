@@ -62,7 +62,7 @@ public final class StoppedKeyFinder {
     }
 
     private KeyStates mergeTableState(StoppedKeys lanes, List<DeadLetter> letters) {
-        String channel = letters.isEmpty() ? Topics.EVENTS : letters.get(0).channel();
+        String channel = letters.isEmpty() ? Topics.EVENTS : letters.getFirst().channel();
         if (channel.equals(Topics.EVENTS)) {
             return new KeyStates(lanes, Set.of());
         }

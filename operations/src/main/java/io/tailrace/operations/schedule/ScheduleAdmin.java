@@ -107,7 +107,7 @@ public final class ScheduleAdmin {
         String sql = "SELECT * FROM %s(?)".formatted(function("run_schedule_now"));
         Sql.RowMapper<Started> started = row -> new Started(
                 Change.valueOf(row.getString("outcome")), Optional.ofNullable(row.getObject("command_id", UUID.class)));
-        return query(writer, "running a schedule", sql, started, name).get(0);
+        return query(writer, "running a schedule", sql, started, name).getFirst();
     }
 
     private List<ScheduleInfo> select(String schedules, Object parameter) {
@@ -118,7 +118,7 @@ public final class ScheduleAdmin {
 
     private Change change(String operation, String call, Object... parameters) {
         return query(writer, operation, "SELECT " + call, row -> Change.valueOf(row.getString(1)), parameters)
-                .get(0);
+                .getFirst();
     }
 
     private <T> List<T> query(

@@ -94,7 +94,7 @@ public record StuckRow(Story.Line line, String remedy, List<String> command) {
     /** Whether the subscription could have received the event, and its inbox row would not have been purged. */
     private static boolean isOwed(Story.Line line, TailraceConfig config, Duration age) {
         Duration inbox = config.retention().inbox();
-        return line.row().deliveries().get(0).progress().state() == RowState.DELIVERED
+        return line.row().deliveries().getFirst().progress().state() == RowState.DELIVERED
                 && (inbox.isZero() || age.compareTo(inbox) < 0);
     }
 

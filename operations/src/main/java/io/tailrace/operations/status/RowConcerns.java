@@ -100,7 +100,7 @@ final class RowConcerns {
                                 "commands",
                                 "list",
                                 "--status=pending",
-                                "--name=" + failing.get(0).name()))
+                                "--name=" + failing.getFirst().name()))
                         + (suffix.isEmpty() ? "" : " --source=" + source.name())));
     }
 
@@ -117,7 +117,7 @@ final class RowConcerns {
         String remedy = "The request has ended without the job's answer, so the row blocks its key until the request's"
                 + " time limit. After a timeout such as HTTP 504, the row also keeps its worker and counts against"
                 + " max-running. If you know that the job has ended, end the row's lease.";
-        BacklogBlockers.Held first = lost.get(0);
+        BacklogBlockers.Held first = lost.getFirst();
         return List.of(Concern.of(Kind.REQUESTS_LOST, title, remedy)
                 .affecting(lost.size())
                 .listing(lost, RowConcerns::lostRequest)
@@ -280,7 +280,7 @@ final class RowConcerns {
             return List.of();
         }
         String title = "Commands%s are up to %s late"
-                .formatted(suffix, Amounts.duration(late.get(0).lateness()));
+                .formatted(suffix, Amounts.duration(late.getFirst().lateness()));
         return List.of(Concern.of(Kind.COMMANDS_LATE, title, whyLate(source, flow))
                 .affecting(late.stream()
                         .mapToLong(name -> name.counts().count(RowState.DUE))

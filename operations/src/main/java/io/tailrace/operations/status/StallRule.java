@@ -178,7 +178,7 @@ final class StallRule {
     }
 
     private static Concern locked(Stage stage, List<BacklogBlockers.Held> locked) {
-        BacklogBlockers.Held first = locked.get(0);
+        BacklogBlockers.Held first = locked.getFirst();
         String kind = stage.place().channel().equals(Topics.COMMANDS) ? "command" : "event";
         String remedy = "The transaction of %s has locked the %s %s %s, so it and the later rows of its key wait."
                         .formatted(

@@ -80,7 +80,7 @@ public record StatusVerdict(Concern headline, List<Concern> others, FlowReport f
         List<Concern> all = ranked(concerns);
         return all.isEmpty()
                 ? new StatusVerdict(ALL_IS_WELL, all, flow, inbound)
-                : new StatusVerdict(all.get(0), all.subList(1, all.size()), flow, inbound);
+                : new StatusVerdict(all.getFirst(), all.subList(1, all.size()), flow, inbound);
     }
 
     /**

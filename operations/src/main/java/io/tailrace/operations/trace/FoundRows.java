@@ -191,14 +191,14 @@ final class FoundRows {
             }
         }
         rows.add(new RowFacts(id, source, kind));
-        return rows.get(rows.size() - 1);
+        return rows.getLast();
     }
 
     /** Returns the event with the name and key of these headers, and adds it if it is new. */
     RowFacts event(String source, Headers headers) {
         return findEvent(source, headers).orElseGet(() -> {
             rows.add(new RowFacts(id, source, Topics.EVENTS));
-            return rows.get(rows.size() - 1);
+            return rows.getLast();
         });
     }
 

@@ -55,7 +55,7 @@ final class KeySearch {
     List<WaitingKey> inRouter(EventLanes lanes) {
         return withTenantsOfLetters(queues(lanes)).stream()
                 .filter(queue -> tenant.isEmpty() || lastOfTenant(queue).isPresent())
-                .map(queue -> queue.summary().withTenant(queue.rows().get(0).tenant()))
+                .map(queue -> queue.summary().withTenant(queue.rows().getFirst().tenant()))
                 .sorted(WaitingKey.URGENCY)
                 .toList();
     }

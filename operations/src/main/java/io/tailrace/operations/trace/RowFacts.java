@@ -78,7 +78,7 @@ final class RowFacts {
                 step(kind, run.text(), Optional.of(run.endedAt()));
             }
             if (!runs.isEmpty()) {
-                Runs.Run oldest = runs.get(0);
+                Runs.Run oldest = runs.getFirst();
                 step(
                         Step.Kind.FAILED,
                         "First failure",

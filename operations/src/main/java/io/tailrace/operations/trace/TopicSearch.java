@@ -123,7 +123,7 @@ final class TopicSearch implements AutoCloseable {
                         Stream.of(KeyPartitions.partitionFor(recordKey, all.size())))
                 .filter(partition -> partition < all.size())
                 .distinct()
-                .map(partition -> new TopicPartition(all.get(0).topic(), partition))
+                .map(partition -> new TopicPartition(all.getFirst().topic(), partition))
                 .toList();
     }
 

@@ -69,7 +69,7 @@ final class LostRowReconciler {
         if (all.isEmpty()) {
             return;
         }
-        LostRowReconciler any = all.get(0);
+        LostRowReconciler any = all.getFirst();
         List<String> channels = all.stream().map(each -> each.channel).toList();
         Map<String, OverdueCounts> counts =
                 any.rows.count(connection, channels, any.overdue, InFlightRows.NONE, search);

@@ -85,7 +85,7 @@ public final class OverdueInboxRows extends OverdueTable {
                 for (InboxRow row : rows) {
                     // One at a time, because each payload may be large.
                     Optional<StoredEvent> event =
-                            events.load(connection, List.of(row)).get(0);
+                            events.load(connection, List.of(row)).getFirst();
                     if (event.isPresent() || copies.maySendWithoutEvent(row)) {
                         writer.add(row, event);
                         pending += row.isDead() ? 0 : 1;
@@ -109,7 +109,7 @@ public final class OverdueInboxRows extends OverdueTable {
                     config.source().name(),
                     config.source().name(),
                     left.size(),
-                    left.get(0));
+                    left.getFirst());
         }
         return sent.stream().reduce(OverdueCounts.NONE, OverdueCounts::plus);
     }

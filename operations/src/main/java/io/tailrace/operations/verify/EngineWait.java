@@ -21,7 +21,7 @@ record EngineWait(Tables tables, TailraceConfig config, Progress progress) {
      */
     boolean await(Duration timeout, BooleanSupplier isRefused) throws SQLException {
         String lsn = tables.query("SELECT pg_current_wal_insert_lsn()::text", row -> row.getString(1))
-                .get(0);
+                .getFirst();
         Deadline deadline = Deadline.after(timeout);
         while (true) {
             Optional<Slot> slot = tables

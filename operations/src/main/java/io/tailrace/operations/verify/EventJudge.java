@@ -54,7 +54,7 @@ final class EventJudge {
         // A row that copies another's id and occurred_at shares its recorded insert time, so such rows count once.
         List<Fact> windowRows =
                 group(rows.stream().filter(row -> context.isInWindow(row.time())), Fact::detail).stream()
-                        .map(same -> same.get(0))
+                        .map(same -> same.getFirst())
                         .toList();
         List<List<Fact>> events = joinMirrored(group(
                 facts.stream().filter(fact -> fact.identity() != Fact.ANY || fact.isRaw()), Fact::identity));
@@ -97,7 +97,7 @@ final class EventJudge {
     private static List<List<Fact>> joinMirrored(List<List<Fact>> events) {
         List<List<Fact>> joined = new ArrayList<>(events);
         for (List<Fact> event : events) {
-            Fact raw = event.get(0);
+            Fact raw = event.getFirst();
             if (events.size() > 1
                     && raw.isRaw()
                     && event.stream()
@@ -155,7 +155,7 @@ final class EventJudge {
                 .max(Comparator.comparingInt(List::size))
                 .map(same -> Finding.of(
                         CHANNEL,
-                        same.get(0),
+                        same.getFirst(),
                         Fault.DOUBLED,
                         "is at " + same.stream().limit(4).map(Fact::location).collect(Collectors.joining(" and ")),
                         same.size()));
@@ -179,27 +179,27 @@ final class EventJudge {
         }
         Optional<Fact> unread = Fact.first(event, Kind.UNREAD);
         if (unread.isPresent()) {
-            return Outcome.unread(CHANNEL, unread.get(), event.get(0).time());
+            return Outcome.unread(CHANNEL, unread.get(), event.getFirst().time());
         }
         if (Fact.first(event, Kind.STORED).isPresent()) {
             return Outcome.waiting(
                     CHANNEL, "in the router for a destination, a retry or an earlier row of the same key");
         }
-        long identity = event.get(0).identity();
+        long identity = event.getFirst().identity();
         if (hasDeadLetter(all.stream()
                 .filter(fact -> fact.identity() == identity
                         || (fact.identity() == Fact.ANY && (isOnlyOne || fact.kind() == Kind.DEAD_LETTER))))) {
             return Outcome.dead(CHANNEL);
         }
-        if (audits.isEmpty() && isCleared(all, identity, event.get(0).time())) {
+        if (audits.isEmpty() && isCleared(all, identity, event.getFirst().time())) {
             return Outcome.cleared(CHANNEL, isOnlyOne ? all : event, "");
         }
         Optional<Fact> raw = event.stream().filter(Fact::isRaw).findFirst();
         if (!audits.isEmpty()) {
-            return judgeAudited(audits.get(audits.size() - 1), reached, raw, all);
+            return judgeAudited(audits.getLast(), reached, raw, all);
         }
         return raw.map(this::judgeUnrouted)
-                .orElseGet(() -> judgeUncaptured(Fact.first(all, Kind.ROW).orElse(event.get(0)), all));
+                .orElseGet(() -> judgeUncaptured(Fact.first(all, Kind.ROW).orElse(event.getFirst()), all));
     }
 
     /** Whether the last word on the event is a dead letter. Its copies may lie in several partitions. */

@@ -106,7 +106,7 @@ final class SharedIds implements AutoCloseable {
         if (own.size() != 1) {
             return own.size() > 1;
         }
-        Fact raw = own.get(0);
+        Fact raw = own.getFirst();
         return entry.hasRawRecord()
                 ? !entry.pointsTo(raw)
                 : raw.committed() > entry.created() || !entry.hasNameAndKeyOf(raw);

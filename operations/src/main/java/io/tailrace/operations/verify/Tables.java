@@ -150,7 +150,7 @@ final class Tables {
             rows.forEach(inWindow);
             progress.afterRows(rows.size());
             if (!rows.isEmpty()) {
-                Fact newest = rows.get(rows.size() - 1);
+                Fact newest = rows.getLast();
                 after = newest.id();
                 progress.tick(() -> "%s: up to %s".formatted(table, Instant.ofEpochMilli(newest.time())));
             }
@@ -298,7 +298,7 @@ final class Tables {
 
     private Size size(String table) throws SQLException {
         return query(SIZE, row -> new Size(row.getLong(1), row.getLong(2), row.getLong(3)), table, table)
-                .get(0);
+                .getFirst();
     }
 
     interface PageVisitor {

@@ -130,7 +130,7 @@ public final class RowActions {
         List<String> pending =
                 all.stream().filter(Found::isPending).map(Found::subscription).toList();
         return pending.isEmpty()
-                ? List.of(all.isEmpty() ? Topics.COMMANDS : all.get(0).subscription())
+                ? List.of(all.isEmpty() ? Topics.COMMANDS : all.getFirst().subscription())
                 : pending;
     }
 
@@ -158,7 +158,7 @@ public final class RowActions {
     /** Cancels a pending row. A running command is not retried, and a running event is unchanged. */
     public Cancellation cancel(String channel, UUID id) throws SQLException {
         return channel.equals(Topics.COMMANDS)
-                ? cancelCommands(List.of(id)).get(0)
+                ? cancelCommands(List.of(id)).getFirst()
                 : new Cancellation(changeEvent(channel, id, CANCEL_EVENT), false);
     }
 

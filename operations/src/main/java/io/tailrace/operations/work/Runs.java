@@ -174,6 +174,6 @@ public record Runs(long failed, long unavailable, long snoozed, List<Run> latest
     }
 
     private boolean lastEndedAs(Ending ending) {
-        return !latest.isEmpty() && latest.get(latest.size() - 1).ending() == ending;
+        return !latest.isEmpty() && latest.getLast().ending() == ending;
     }
 }

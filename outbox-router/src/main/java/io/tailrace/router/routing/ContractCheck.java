@@ -120,7 +120,7 @@ public final class ContractCheck {
                 ids.put(record.topic(), known.id());
             }
         }
-        OutgoingRecord first = records.get(0);
+        OutgoingRecord first = records.getFirst();
         Optional<Checked> checked =
                 contracts.check(name, version, first.headers().textOrNull(HeaderName.CONTENT_TYPE), first.value());
         if (checked.isEmpty()) {

@@ -101,7 +101,7 @@ public final class StreamsSettings {
                 BoundedRocksDbConfig.STORE_COUNT,
                 changelogs.size() * config.topics().partitions());
         // Kafka Streams must create the changelogs with the settings that later starts verify.
-        TopicSpec changelog = changelogs.get(0);
+        TopicSpec changelog = changelogs.getFirst();
         changelog
                 .settingsToCreate()
                 .forEach((setting, value) -> settings.merge(

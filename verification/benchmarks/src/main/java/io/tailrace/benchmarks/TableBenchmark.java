@@ -238,7 +238,7 @@ final class TableBenchmark extends Benchmark {
         String registry = "--registry=" + RegistryServer.shared().url();
         RunningContender running = environment
                 .start(List.of(Contender.TAILRACE_CONTRACTS), 1, registry)
-                .get(0);
+                .getFirst();
         EventTurns plain = new EventTurns(environment, running, EventKind.PLAIN);
         EventTurns encoded = new EventTurns(environment, running, EventKind.ENCODED);
         EventTurns checked = new EventTurns(environment, running, EventKind.CHECKED);

@@ -144,7 +144,7 @@ final class EngineFaults {
     /** Runs an action on the first survivor. Restarts the engine and the action if the engine halts itself. */
     private ProofProcess runSupervised(EngineAction action) throws SQLException {
         while (true) {
-            ProofProcess engine = survivors.get(0);
+            ProofProcess engine = survivors.getFirst();
             try {
                 action.run(engine);
                 return engine;

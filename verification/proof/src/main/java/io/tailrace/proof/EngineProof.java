@@ -69,7 +69,7 @@ public final class EngineProof {
         verdict.put("workload", EnumCounts.key(settings.workload()));
         verdict.put("wrote", statementCounts.byKey());
         verdict.put("engineHalts", faults.selfHalts());
-        verdict.put("postgres", testbed.sql.texts("SHOW server_version").get(0));
+        verdict.put("postgres", testbed.sql.texts("SHOW server_version").getFirst());
         verdict.put("elapsedSeconds", testbed.elapsedSeconds());
         return verdict;
     }

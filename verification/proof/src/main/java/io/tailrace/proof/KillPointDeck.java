@@ -34,7 +34,7 @@ public final class KillPointDeck<P extends Comparable<P>> {
             remaining.addAll(all);
             Collections.shuffle(remaining, random);
         }
-        return remaining.remove(remaining.size() - 1);
+        return remaining.removeLast();
     }
 
     /** Draws the given point out of turn. It must not have been drawn since the last shuffle. */

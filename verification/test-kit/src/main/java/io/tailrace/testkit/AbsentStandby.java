@@ -55,7 +55,7 @@ public final class AbsentStandby implements AutoCloseable {
             SqlRunner.execute(watch, "SELECT pg_sleep(0.02)");
             found = waiting(table);
         }
-        endedWait = found.get(0);
+        endedWait = found.getFirst();
         String pid = endedWait.substring(0, endedWait.indexOf(' '));
         SqlRunner.execute(watch, "SELECT %s(%s)".formatted(function, pid));
     }

@@ -186,7 +186,7 @@ public final class LimitedBroker implements AutoCloseable {
 
         @Override
         public void configure(Map<String, ?> settings, String mechanism, List<AppConfigurationEntry> entries) {
-            limits = limitsOf(entries.get(0).getOptions().get("address"));
+            limits = limitsOf(entries.getFirst().getOptions().get("address"));
         }
 
         @Override

@@ -37,7 +37,7 @@ public final class ReferencePage {
     public void assertTable(String heading, List<String> columns, List<List<String>> rows) throws IOException {
         Matcher table = findTable(heading);
         assertText(text.substring(0, table.start(1)) + table(columns, rows) + text.substring(table.end(1)));
-        rows.forEach(row -> assertFalse(row.get(row.size() - 1).isEmpty(), "Describe " + row.get(0) + " in " + file));
+        rows.forEach(row -> assertFalse(row.getLast().isEmpty(), "Describe " + row.getFirst() + " in " + file));
     }
 
     /** Asserts all that follows a heading. */

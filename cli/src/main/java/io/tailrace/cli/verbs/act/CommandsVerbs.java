@@ -148,7 +148,7 @@ public final class CommandsVerbs extends Verb.Group {
                 throw new UsageError("%s waits in %s, so nothing was changed; choose one with --channel"
                         .formatted(id, SafeText.of(String.join(" and ", channels))));
             }
-            return channels.get(0);
+            return channels.getFirst();
         }
     }
 

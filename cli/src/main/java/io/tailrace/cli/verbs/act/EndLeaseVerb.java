@@ -103,7 +103,7 @@ public final class EndLeaseVerb extends Verb.OnOneSource {
         if (leases.size() > 1) {
             List<String> names = leases.stream().map(Lease::channel).toList();
             throw new UsageError("%s is leased in %s, so no lease was ended; choose one with --channel"
-                    .formatted(leases.get(0).id(), String.join(" and ", names)));
+                    .formatted(leases.getFirst().id(), String.join(" and ", names)));
         }
         return leases.stream().findFirst();
     }

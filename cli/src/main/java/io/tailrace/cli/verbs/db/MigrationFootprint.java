@@ -52,7 +52,7 @@ record MigrationFootprint(TailraceConfig config, long files, boolean hasPublicat
         }
         List<String> lines = new ArrayList<>(steps);
         lines.removeAll(applied);
-        lines.add(steps.indexOf(applied.get(0)), Schema.APPLIED + Plural.of(applied.size(), "migration file"));
+        lines.add(steps.indexOf(applied.getFirst()), Schema.APPLIED + Plural.of(applied.size(), "migration file"));
         return lines;
     }
 

@@ -367,7 +367,7 @@ public final class StatusVerb extends Verb.WithOutput {
         whyStoppedKeysUnknown(report).ifPresent(why -> unknown.put("haltedKeys", why));
         OutputRow json = new OutputRow();
         if (report.sources().size() == 1) {
-            StatusCollector.SourceStatus source = report.sources().get(0);
+            StatusCollector.SourceStatus source = report.sources().getFirst();
             json.putAll(json(source, Objects.requireNonNull(engines.get(source.name()))));
             unknown.putAll(unknown(source));
         }

@@ -196,8 +196,8 @@ record VerifyPrinter(ResultPrinter output, boolean namesSource, String window) {
     /** @param findings sorted by time */
     private Remedy remedy(Group group, List<Finding> findings, VerifyReport report) {
         String source = namesSource ? " --source " + report.source() : "";
-        Instant first = findings.get(0).since().minusSeconds(1).truncatedTo(ChronoUnit.SECONDS);
-        Instant end = findings.get(findings.size() - 1).since().plusSeconds(2).truncatedTo(ChronoUnit.SECONDS);
+        Instant first = findings.getFirst().since().minusSeconds(1).truncatedTo(ChronoUnit.SECONDS);
+        Instant end = findings.getLast().since().plusSeconds(2).truncatedTo(ChronoUnit.SECONDS);
         return switch (group.fault()) {
             case NOT_CAPTURED -> new Remedy("""
                     Stop the engines, publish the rows from the outbox, and start the engines again. This sends every row

@@ -30,7 +30,7 @@ record ContractsPrinter(ResultPrinter output) {
     private static final Table<Failure> FAILURES = new Table<Failure>()
             .name("event", each -> each.event() + ".v" + each.version())
             .whole("rows", Failure::rows)
-            .whole("first row", each -> each.rowIds().get(0))
+            .whole("first row", each -> each.rowIds().getFirst())
             .optional()
             .note("violation", each -> each.path() + ": expected " + each.expected());
 

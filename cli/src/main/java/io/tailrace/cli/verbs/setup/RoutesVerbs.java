@@ -144,7 +144,7 @@ public final class RoutesVerbs extends Verb.Group {
             String why = rejectedTopics.isEmpty()
                     ? matchingRules.isEmpty()
                             ? "no rule matches, and routes.default is none"
-                            : "rule %s names no topic, and routes.default is none".formatted(matchingRules.get(0))
+                            : "rule %s names no topic, and routes.default is none".formatted(matchingRules.getFirst())
                     : "the destination %s is reserved by Tailrace or Kafka, or is not a valid topic name"
                             .formatted(rejectedTopics);
             boolean isTriedOnce = routes.retry(name, effectiveVersion).isExhausted(1);

@@ -63,7 +63,7 @@ final class SecretNameDetector {
                 .toList();
         String joined = String.join("", words);
         boolean isMetadata =
-                !words.isEmpty() && words.get(words.size() - 1).matches("id|type|count|length|expires|expiry|at");
+                !words.isEmpty() && words.getLast().matches("id|type|count|length|expires|expiry|at");
         return (!isMetadata && words.stream().anyMatch(SECRET_WORDS::contains))
                 || SECRET_COMPOUNDS.stream().anyMatch(joined::contains);
     }

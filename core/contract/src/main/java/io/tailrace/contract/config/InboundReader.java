@@ -67,7 +67,7 @@ final class InboundReader {
     }
 
     private void checkEntry(ConfigSection section, InboundConfig entry) {
-        String source = entry.source().orElse(sources.size() == 1 ? sources.get(0) : "");
+        String source = entry.source().orElse(sources.size() == 1 ? sources.getFirst() : "");
         if (!sources.contains(source)) {
             section.report(
                     "must name the source that stores its events; set source to " + String.join(" or ", sources));

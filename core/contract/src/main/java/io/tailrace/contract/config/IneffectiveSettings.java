@@ -100,7 +100,7 @@ public final class IneffectiveSettings {
                 .findFirst()
                 .ifPresent(first -> warnings.add(
                         "contracts.directory has rules without effect, which `tailrace contracts check` lists. The first is in %s: %s"
-                                .formatted(first.file(), first.warnings().get(0))));
+                                .formatted(first.file(), first.warnings().getFirst())));
     }
 
     private void checkEncodedTopics() {

@@ -173,15 +173,15 @@ public final class StatedSettings {
     private static void put(Map<String, Object> tree, List<String> path, Object value) {
         if (path.size() > 1) {
             Map<String, Object> section = new LinkedHashMap<>();
-            if (tree.get(path.get(0)) instanceof Map<?, ?> before) {
+            if (tree.get(path.getFirst()) instanceof Map<?, ?> before) {
                 before.forEach((name, child) -> section.put(String.valueOf(name), child));
             }
             put(section, path.subList(1, path.size()), value);
-            tree.put(path.get(0), section);
+            tree.put(path.getFirst(), section);
         } else if (value instanceof Map) {
-            tree.putIfAbsent(path.get(0), value);
+            tree.putIfAbsent(path.getFirst(), value);
         } else {
-            tree.put(path.get(0), value);
+            tree.put(path.getFirst(), value);
         }
     }
 

@@ -235,7 +235,7 @@ public record TailraceConfig(
                     "one source database is expected, but there are several sources (%s): use the configuration of one of them"
                             .formatted(sources.stream().map(SourceConfig::name).collect(Collectors.joining(", "))));
         }
-        return sources.get(0);
+        return sources.getFirst();
     }
 
     public Topics topicNames() {

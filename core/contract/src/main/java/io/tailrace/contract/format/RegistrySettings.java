@@ -37,6 +37,6 @@ public record RegistrySettings(
 
     /** Returns the first address, under which the registry's ids are remembered. */
     public URI url() {
-        return urls.get(0);
+        return urls.getFirst();
     }
 }

@@ -15,7 +15,7 @@ public record SchemaLabel(String fingerprint, boolean hasDeclaredNames) {
 
     public static SchemaLabel parse(String text) {
         List<String> words = List.of(text.split(" ", -1));
-        return new SchemaLabel(words.get(0), words.contains(DECLARED_NAMES));
+        return new SchemaLabel(words.getFirst(), words.contains(DECLARED_NAMES));
     }
 
     public String text() {

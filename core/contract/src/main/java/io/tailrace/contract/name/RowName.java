@@ -61,7 +61,7 @@ public record RowName(String text, List<String> segments, OptionalInt suffixVers
 
     /** Returns the first segment, which selects the topic of the default route. */
     public String context() {
-        return segments.get(0);
+        return segments.getFirst();
     }
 
     /**
@@ -99,13 +99,13 @@ public record RowName(String text, List<String> segments, OptionalInt suffixVers
                         .formatted(segment));
             }
         }
-        OptionalInt suffix = all.size() > 1 ? parseVersion(all.get(all.size() - 1)) : OptionalInt.empty();
+        OptionalInt suffix = all.size() > 1 ? parseVersion(all.getLast()) : OptionalInt.empty();
         List<String> nameSegments = suffix.isPresent() ? all.subList(0, all.size() - 1) : all;
         if (nameSegments.size() < minSegments) {
             return new Invalid("an event name needs at least two segments, such as 'sales.order-placed'");
         }
-        if (reserved.contains(nameSegments.get(0))) {
-            return new Invalid("first segment '%s' is reserved".formatted(nameSegments.get(0)));
+        if (reserved.contains(nameSegments.getFirst())) {
+            return new Invalid("first segment '%s' is reserved".formatted(nameSegments.getFirst()));
         }
         return new Valid(new RowName(text, nameSegments, suffix));
     }

@@ -106,7 +106,7 @@ final class AvroFiles {
             }
         }
         throw new InvalidContractException("%s: no file defines the type %s; mend the name, or add its .avsc file%s"
-                .formatted(file, fullName, unreadable.isEmpty() ? "" : " (unreadable: " + unreadable.get(0) + ")"));
+                .formatted(file, fullName, unreadable.isEmpty() ? "" : " (unreadable: " + unreadable.getFirst() + ")"));
     }
 
     /** Whether the list of the type's file defines the same name in another way. */
@@ -141,13 +141,13 @@ final class AvroFiles {
             found.removeIf(definition -> !definition.isTopLevel());
         }
         for (Definition other : found) {
-            if (!other.json().equals(found.get(0).json())) {
+            if (!other.json().equals(found.getFirst().json())) {
                 throw new InvalidContractException(
                         "%s: %s and %s define the type %s differently; define it in this file, or rename one"
-                                .formatted(from, found.get(0).file(), other.file(), fullName));
+                                .formatted(from, found.getFirst().file(), other.file(), fullName));
             }
         }
-        return found.isEmpty() ? null : found.get(0);
+        return found.isEmpty() ? null : found.getFirst();
     }
 
     private ParsedFile parse(String file) throws InvalidContractException {

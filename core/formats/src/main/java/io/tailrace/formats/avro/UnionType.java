@@ -102,7 +102,7 @@ final class UnionType implements AvroType {
         Integer wrapped = mayBeWrapper ? wrappers.get(name) : null;
         if (wrapped == null && possible.size() == 1 && tolerant.size() == 1) {
             // The usual case, an optional value. Its violations are the branch's own, with their full paths.
-            writeBranch(possible.get(0).index(), value, out);
+            writeBranch(possible.getFirst().index(), value, out);
             return;
         }
         // Each tolerance has its own round, so that "5" stays a string beside a long, and nothing is rounded
@@ -113,7 +113,7 @@ final class UnionType implements AvroType {
             return;
         }
         if (wrapped == null) {
-            out.expected(possible.size() == 1 ? possible.get(0).type().expectation() : expectation);
+            out.expected(possible.size() == 1 ? possible.getFirst().type().expectation() : expectation);
         } else {
             out.walk().enter(name);
             writeBranch(wrapped, value.path(name), out);

@@ -131,7 +131,7 @@ final class Combinations {
         void report(String keyword, JsonNode argument) {
             List<Outcome> candidates = meant.isEmpty() ? otherKinds : meant;
             if (candidates.size() == 1) {
-                outcome.include(candidates.get(0));
+                outcome.include(candidates.getFirst());
                 return;
             }
             ArrayNode types = JsonNodeFactory.instance.arrayNode().addAll(otherTypes);

@@ -203,7 +203,7 @@ final class Documents {
                 : List.of();
         matches = matches.isEmpty() ? files.withId(address) : matches;
         if (matches.size() == 1) {
-            return open(matches.get(0), name, files.text(matches.get(0)), address, draft);
+            return open(matches.getFirst(), name, files.text(matches.getFirst()), address, draft);
         }
         if (isRegistered) {
             // A registry has no name for the root, so a reference back to it cannot be registered.

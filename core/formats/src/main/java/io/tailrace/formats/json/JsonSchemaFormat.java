@@ -59,10 +59,10 @@ public final class JsonSchemaFormat implements Format {
         directory = current;
         List<Document> documents = Documents.read(root, current, false);
         List<String> warnings = Lint.check(documents);
-        Linked linked = Linker.link(documents.get(0).at(""));
+        Linked linked = Linker.link(documents.getFirst().at(""));
         List<String> secretPaths = linked.secretPaths();
         return UnusedDefinitions.check(
-                documents.get(0).at(""),
+                documents.getFirst().at(""),
                 describe(documents, secretPaths, warnings, new Evaluator(linked, !secretPaths.isEmpty())));
     }
 
@@ -79,7 +79,7 @@ public final class JsonSchemaFormat implements Format {
 
     private static Compiled describe(
             List<Document> documents, List<String> secretPaths, List<String> warnings, @Nullable Evaluator evaluator) {
-        Document root = documents.get(0);
+        Document root = documents.getFirst();
         JsonNode title = root.tree.path("title");
         return new JsonSchema(
                 evaluator,

@@ -75,7 +75,7 @@ final class Linker {
     private String refer(Subschema target, Map<String, Subschema> scope, @Nullable Definition sameValueAs) {
         Definition definition = definitions.computeIfAbsent(new Use(target, enter(scope, target)), use -> {
             inOrder.add(new Definition("d" + inOrder.size(), use));
-            return inOrder.get(inOrder.size() - 1);
+            return inOrder.getLast();
         });
         if (sameValueAs != null) {
             sameValueAs.inPlace.add(definition);
@@ -245,7 +245,7 @@ final class Linker {
             if (!start.inPlace.isEmpty()) {
                 Definition inCycle = start;
                 for (Set<Definition> seen = new HashSet<>(); seen.add(inCycle); ) {
-                    inCycle = inCycle.inPlace.get(0);
+                    inCycle = inCycle.inPlace.getFirst();
                 }
                 throw new InvalidContractException(
                         inCycle.use.schema.problem(

@@ -150,8 +150,8 @@ final class RegexProgram {
         if (parts.stream().noneMatch(part -> part.set.isEmpty())) {
             return characters(parts.stream().map(Part::set).collect(Collectors.joining("|")), 1, 1);
         }
-        return new Part("", parts.size() == 1 ? parts.get(0).width : VARIES, (next, scope) -> {
-            int first = parts.get(parts.size() - 1).emitter.emit(next, scope);
+        return new Part("", parts.size() == 1 ? parts.getFirst().width : VARIES, (next, scope) -> {
+            int first = parts.getLast().emitter.emit(next, scope);
             for (int i = parts.size() - 2; i >= 0; i--) {
                 first = add(Operation.CHOICE, first, 0);
                 instructions.get(first).body = parts.get(i).emitter.emit(next, scope);
@@ -169,7 +169,7 @@ final class RegexProgram {
         long width = parts.stream().anyMatch(part -> part.width == VARIES)
                 ? VARIES
                 : parts.stream().mapToLong(Part::width).sum();
-        return new Part(parts.size() == 1 ? parts.get(0).set : "", width, (next, scope) -> {
+        return new Part(parts.size() == 1 ? parts.getFirst().set : "", width, (next, scope) -> {
             int first = next;
             for (int i = 0; i < parts.size(); i++) {
                 first = parts.get(scope.isBackward ? i : parts.size() - 1 - i)

@@ -53,7 +53,7 @@ record EventMessage(
             throw new InvalidContractException("%s: the file does not show which of %s is the event's type; %s"
                     .formatted(root, list(named.isEmpty() ? all : named), FIX));
         }
-        return choice.compileNamed(named.get(0), all, FIX);
+        return choice.compileNamed(named.getFirst(), all, FIX);
     }
 
     @Override
@@ -142,7 +142,7 @@ record EventMessage(
         if (names.size() > 1) {
             throw new InvalidContractException(root + ": has several lines with tailrace:message; keep one");
         }
-        String name = names.get(0);
+        String name = names.getFirst();
         List<EventMessage> found =
                 all.stream().filter(each -> each.fullName().equals(name)).toList();
         if (found.isEmpty()) {
@@ -155,7 +155,7 @@ record EventMessage(
                     "%s: tailrace:message must name one message at the top of this file or of an import; replace \"%s\" with one of %s"
                             .formatted(root, name, list(found.isEmpty() ? all : found)));
         }
-        return found.get(0);
+        return found.getFirst();
     }
 
     /** A message without fields that declares other messages is their scope, and takes none of their payloads. */

@@ -252,11 +252,11 @@ final class ProtoDecoder {
     }
 
     private static long bits(List<Object> occurrences) {
-        return occurrences.isEmpty() ? 0 : (Long) occurrences.get(occurrences.size() - 1);
+        return occurrences.isEmpty() ? 0 : (Long) occurrences.getLast();
     }
 
     private static ByteString bytes(List<Object> occurrences) {
-        return occurrences.isEmpty() ? ByteString.EMPTY : (ByteString) occurrences.get(occurrences.size() - 1);
+        return occurrences.isEmpty() ? ByteString.EMPTY : (ByteString) occurrences.getLast();
     }
 
     private static List<String> strings(FieldDescriptor field, List<Object> occurrences) throws UnreadableException {

@@ -98,7 +98,7 @@ final class ProtoEncoder {
         Shape shape = types.shape(type);
         switch (shape.form()) {
             case OBJECT -> object(shape, node, false, out);
-            case UNWRAPPED -> field(shape.fields().get(0), node, out);
+            case UNWRAPPED -> field(shape.fields().getFirst(), node, out);
             case VALUE -> field(type.findFieldByNumber(kindOf(node)), node, out);
             case TIMESTAMP -> time(TextForms.parseTimestamp(node), "a time in RFC 3339, with its offset", out);
             case DURATION -> time(TextForms.parseDuration(node), "a duration in seconds, such as \"1.5s\"", out);

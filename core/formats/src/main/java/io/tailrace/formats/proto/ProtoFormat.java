@@ -36,7 +36,7 @@ public final class ProtoFormat implements Format {
         ProtoDirectory directory = new ProtoDirectory(files);
         ProtoFiles.Linked linked = new ProtoFiles(directory, false).link(root);
         List<Descriptor> messages = linked.file().getMessageTypes();
-        return new ProtoSchema(linked, directory, messages.isEmpty() ? null : messages.get(0), List.of(), Set.of());
+        return new ProtoSchema(linked, directory, messages.isEmpty() ? null : messages.getFirst(), List.of(), Set.of());
     }
 
     @Override

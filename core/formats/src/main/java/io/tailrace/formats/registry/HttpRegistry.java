@@ -90,7 +90,7 @@ public final class HttpRegistry implements Registry {
             return own;
         }
         List<Integer> versions = api.versionsNewestFirst(subject);
-        OptionalInt latest = versions.isEmpty() ? id : api.idOf(subject, versions.get(0));
+        OptionalInt latest = versions.isEmpty() ? id : api.idOf(subject, versions.getFirst());
         return latest.equals(id)
                 ? own
                 : Stream.concat(own.stream(), rulesOf(latest, compiled).stream())

@@ -35,7 +35,7 @@ final class Pem {
     /** @param password decrypts the key if that is encrypted, and protects it in the result */
     static KeyStore keyStore(String pem, char[] password) throws GeneralSecurityException, IOException {
         List<Certificate> chain = certificates(pem);
-        KeyFactory keys = KeyFactory.getInstance(chain.get(0).getPublicKey().getAlgorithm());
+        KeyFactory keys = KeyFactory.getInstance(chain.getFirst().getPublicKey().getAlgorithm());
         KeyStore store = emptyStore();
         store.setKeyEntry(
                 "client", keys.generatePrivate(key(pem, password)), password, chain.toArray(Certificate[]::new));
@@ -45,13 +45,13 @@ final class Pem {
     private static PKCS8EncodedKeySpec key(String pem, char[] password) throws GeneralSecurityException, IOException {
         List<byte[]> plain = blocks(pem, "PRIVATE KEY");
         if (!plain.isEmpty()) {
-            return new PKCS8EncodedKeySpec(plain.get(0));
+            return new PKCS8EncodedKeySpec(plain.getFirst());
         }
         List<byte[]> encrypted = blocks(pem, "ENCRYPTED PRIVATE KEY");
         if (encrypted.isEmpty()) {
             throw new KeyStoreException("it has no private key in PKCS#8; openssl pkcs8 -topk8 converts other keys");
         }
-        EncryptedPrivateKeyInfo info = new EncryptedPrivateKeyInfo(encrypted.get(0));
+        EncryptedPrivateKeyInfo info = new EncryptedPrivateKeyInfo(encrypted.getFirst());
         String algorithm = info.getAlgName();
         Cipher cipher = Cipher.getInstance(algorithm);
         cipher.init(

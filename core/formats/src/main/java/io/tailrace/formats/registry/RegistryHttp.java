@@ -133,7 +133,7 @@ final class RegistryHttp {
     }
 
     String url() {
-        return urls.get(0);
+        return urls.getFirst();
     }
 
     Answer get(String path) throws RegistryUnavailableException {

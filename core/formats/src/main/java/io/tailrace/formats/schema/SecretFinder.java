@@ -159,7 +159,7 @@ public final class SecretFinder {
     private List<String> outermost() {
         List<String> outermost = new ArrayList<>();
         for (String path : paths) {
-            if (outermost.isEmpty() || !path.startsWith(outermost.get(outermost.size() - 1))) {
+            if (outermost.isEmpty() || !path.startsWith(outermost.getLast())) {
                 outermost.add(path);
             }
         }

@@ -93,7 +93,7 @@ public final class TypeChoice {
                     ? exact.get().compile()
                     : assume(exact.get(), rivals, fix, sharesAField(exact.get(), ofOtherEvents));
         }
-        Candidate leading = own.get(0);
+        Candidate leading = own.getFirst();
         if (named.isEmpty()) {
             return compileUnnamed(own, rivalsIn(imported), fix);
         }
@@ -101,8 +101,8 @@ public final class TypeChoice {
             return containsAll(leading, rivals) ? leading.compile() : assume(leading, rivals, fix, false);
         }
         // If either uses the other, the payloads may have the shape of either.
-        if (named.size() == 1 && !areNested(leading, named.get(0))) {
-            return compileNamed(named.get(0), own, fix);
+        if (named.size() == 1 && !areNested(leading, named.getFirst())) {
+            return compileNamed(named.getFirst(), own, fix);
         }
         return containsAll(leading, own) && !sharesAField(leading, rivals) && !isNamedLikeAnotherEvent(leading)
                 ? envelope(leading, rivals)
@@ -119,7 +119,7 @@ public final class TypeChoice {
     /** No type of the contract's own file is named like the event. */
     private Compiled compileUnnamed(List<? extends Candidate> own, List<? extends Candidate> imported, String fix)
             throws InvalidContractException {
-        Candidate leading = own.get(0);
+        Candidate leading = own.getFirst();
         List<Candidate> all = new ArrayList<>(own);
         all.addAll(imported);
         if (!containsAll(leading, own)) {

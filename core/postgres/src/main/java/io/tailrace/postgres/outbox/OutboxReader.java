@@ -83,7 +83,7 @@ public final class OutboxReader {
                 .values()
                 .stream()
                 .filter(rows -> rows.size() == 1)
-                .collect(Collectors.toMap(rows -> rows.get(0).id(), rows -> rows.get(0)));
+                .collect(Collectors.toMap(rows -> rows.getFirst().id(), rows -> rows.getFirst()));
     }
 
     /** Counts and measures rows without transferring their payloads. Omits the identities that no row has. */
@@ -156,7 +156,7 @@ public final class OutboxReader {
             throws SQLException {
         String sql = SELECT.formatted(CONTENT, table) + condition + " LIMIT 2";
         List<OutboxRow> rows = Sql.list(connection, sql, OutboxReader::read, parameters);
-        return rows.size() == 1 ? Optional.of(rows.get(0)) : Optional.empty();
+        return rows.size() == 1 ? Optional.of(rows.getFirst()) : Optional.empty();
     }
 
     /** Reads a result's column {@code payload}, or else {@code payload_binary}. */

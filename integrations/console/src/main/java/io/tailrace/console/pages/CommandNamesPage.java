@@ -49,7 +49,7 @@ record CommandNamesPage(Backend backend) {
         List<SourceChoice> sources = SourceChoice.all(backend);
         Request request = visit.request();
         Optional<RowState> state = request.parameter("state").map(CommandPages::pendingState);
-        List<String> command = sources.get(0).command("commands", "names");
+        List<String> command = sources.getFirst().command("commands", "names");
         request.parameter("tenant").ifPresent(tenant -> command.add("--tenant=" + tenant));
         return Page.live(
                 "Commands",

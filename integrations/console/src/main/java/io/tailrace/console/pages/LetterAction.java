@@ -177,7 +177,7 @@ record LetterAction(Backend backend, String verb, String caption, String effect,
         boolean isDone = true;
         try {
             for (List<DeadLetter> letters : byChannel) {
-                String channel = letters.get(0).channel();
+                String channel = letters.getFirst().channel();
                 // A row that fails again keeps its letter id, but leaves the window.
                 DeadLetterFilter exact = DeadLetterFilter.of(letters).failedIn(failureTimes(letters));
                 String result = "failed";
@@ -217,7 +217,7 @@ record LetterAction(Backend backend, String verb, String caption, String effect,
         if (channels.size() > 1) {
             throw new BadRequestException("The field 'channel' is required. Choose a group of dead letters first.");
         }
-        return channels.get(0);
+        return channels.getFirst();
     }
 
     private static String firstObstacle(ActionReport report) {

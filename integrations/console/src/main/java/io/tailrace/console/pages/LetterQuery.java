@@ -49,7 +49,7 @@ record LetterQuery(Map<String, String> parameters) {
     /** Names exactly these dead letters of one channel. Only the command line accepts more than one. */
     static LetterQuery of(List<DeadLetter> letters) {
         String ids = letters.stream().map(DeadLetter::letterId).collect(Collectors.joining(","));
-        return new LetterQuery(Map.of("channel", letters.get(0).channel(), "id", ids));
+        return new LetterQuery(Map.of("channel", letters.getFirst().channel(), "id", ids));
     }
 
     /** An empty value removes the parameter. */

@@ -67,7 +67,7 @@ public final class NamesPage {
                 "names",
                 visit -> Page.live(
                         "Pauses and limits",
-                        SourceChoice.all(backend).get(0).command("commands", "paused"),
+                        SourceChoice.all(backend).getFirst().command("commands", "paused"),
                         each(SourceChoice.all(backend), source -> section(visit, source))));
         routes.action("name-pause", this::pause);
         routes.action("name-resume", this::resume);
@@ -279,7 +279,7 @@ public final class NamesPage {
             return Routes.ActionResult.refused(
                     refusal, request, "names", Set.of("source", "channel", "name", "tenant", "why"));
         }
-        String name = checked.names().get(0);
+        String name = checked.names().getFirst();
         Outcome outcome =
                 requests.pause(name, request.user(), request.parameter("why").orElse(""));
         List<String> notes = new ArrayList<>(checked.warnings());

@@ -68,7 +68,7 @@ public final class SchedulePages {
         List<SourceChoice> sources = SourceChoice.all(backend);
         return Page.live(
                 "Schedules",
-                sources.get(0).command("schedules", "list"),
+                sources.getFirst().command("schedules", "list"),
                 each(sources, source -> div(source.heading(), table(visit, source))));
     }
 

@@ -69,7 +69,7 @@ final class SkipOffer {
     }
 
     private static boolean isOf(DeadLetterCatalog catalog, String channel) {
-        return !catalog.isEmpty() && catalog.get(0).channel().equals(channel);
+        return !catalog.isEmpty() && catalog.getFirst().channel().equals(channel);
     }
 
     private Optional<Set<String>> stoppingRows(String channel) {

@@ -206,14 +206,14 @@ final class TimeChart {
                 clusters.add(new ArrayList<>());
                 clusterEnd = x + MARK_WIDTH;
             }
-            clusters.get(clusters.size() - 1).add(incident);
+            clusters.getLast().add(incident);
         }
         return clusters;
     }
 
     /** Stands at the first incident, and has the colour of the worst. */
     private DomContent mark(List<IncidentEntry> cluster) {
-        Instant since = cluster.get(0).since();
+        Instant since = cluster.getFirst().since();
         String x = percent(x(since));
         List<IncidentEntry> worstFirst = cluster.stream()
                 .sorted(Comparator.comparingInt(incident -> -MILDEST_FIRST.indexOf(tone(incident))))
@@ -223,7 +223,7 @@ final class TimeChart {
                 .map(incident -> ChartAxes.dayAndTime(incident.since(), zone) + ": " + incident.text())
                 .collect(Collectors.joining("\n", "", cluster.size() > MAX_TOOLTIP_LINES ? "\n…" : ""));
         return zoomLink(since)
-                .withClasses("mark", tone(worstFirst.get(0)).cssClass())
+                .withClasses("mark", tone(worstFirst.getFirst()).cssClass())
                 .with(
                         tag("title").withText(lines),
                         tag("circle").attr("cx", x).attr("cy", MARKS_Y).attr("r", cluster.size() == 1 ? 5 : 10),

@@ -146,7 +146,7 @@ public record Layout(String namespace) {
                 ul().with(errors.stream().skip(1).map(error -> li(error))));
         return div(Ui.notice(
                 Ui.Tone.BAD,
-                text("Some data is missing or old: " + errors.get(0)),
+                text("Some data is missing or old: " + errors.getFirst()),
                 errors.size() > 1 ? others : text("")));
     }
 }

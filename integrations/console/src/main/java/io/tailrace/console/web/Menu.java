@@ -53,7 +53,7 @@ public record Menu(Function<String, Optional<Count>> counts) {
         }
 
         String path() {
-            return paths.get(0);
+            return paths.getFirst();
         }
     }
 
@@ -71,7 +71,7 @@ public record Menu(Function<String, Optional<Count>> counts) {
 
     DomContent sections(String current) {
         return nav().attr("aria-label", "Sections").with(SECTIONS.stream().map(section -> {
-            String path = section.tabs().get(0).path();
+            String path = section.tabs().getFirst().path();
             return link(section.caption(), path, counts.apply(path))
                     .condAttr(section.has(current), "aria-current", "true");
         }));
@@ -87,7 +87,7 @@ public record Menu(Function<String, Optional<Count>> counts) {
                                 .map(tab -> link(
                                                 tab.caption(),
                                                 tab.path(),
-                                                tab.equals(section.tabs().get(0))
+                                                tab.equals(section.tabs().getFirst())
                                                         ? Optional.empty()
                                                         : counts.apply(tab.path()))
                                         .condAttr(tab.paths().contains(current), "aria-current", "page")))));

@@ -154,7 +154,7 @@ public final class Ui {
             Function<T, Object> identity,
             Function<T, List<DomContent>> cells,
             String whenEmpty) {
-        return table(TagCreator.text(columns.get(0)), columns, rows, identity, cells, whenEmpty);
+        return table(TagCreator.text(columns.getFirst()), columns, rows, identity, cells, whenEmpty);
     }
 
     /** @param firstHeading stands in place of the first column's name */

@@ -59,7 +59,7 @@ public record SqlRunner(String jdbcUrl) {
 
     /** Returns the first column of the first row. */
     public long number(String query) throws SQLException {
-        return list(query, row -> row.getLong(1)).get(0);
+        return list(query, row -> row.getLong(1)).getFirst();
     }
 
     /** Returns the first column of all rows. */

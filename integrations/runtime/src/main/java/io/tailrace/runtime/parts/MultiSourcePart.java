@@ -64,7 +64,7 @@ public final class MultiSourcePart implements Part {
     public static Part of(TailraceConfig config, Function<TailraceConfig, Part> factory, Duration restartInterval) {
         List<TailraceConfig> configs = config.eachSource();
         if (configs.size() == 1) {
-            return factory.apply(configs.get(0));
+            return factory.apply(configs.getFirst());
         }
         Map<String, SourceSupervisor> parts = new LinkedHashMap<>();
         configs.forEach(singleSource -> {
@@ -122,7 +122,7 @@ public final class MultiSourcePart implements Part {
             return new Health(State.STANDBY, detail, true);
         }
         if (states.stream().distinct().count() == 1) {
-            return new Health(states.get(0), detail);
+            return new Health(states.getFirst(), detail);
         }
         if (states.contains(State.FAILED) || states.contains(State.WAITING)) {
             return new Health(State.WAITING, detail);

@@ -121,7 +121,7 @@ public final class PartLibraries {
     }
 
     private static String newest(List<String> lines) {
-        return lines.get(lines.size() - 1);
+        return lines.getLast();
     }
 
     /** Empty if the file is missing, as in a jar that was merged without it. */

@@ -75,7 +75,7 @@ public final class RunningParts implements AutoCloseable {
      */
     public RunningParts startChecked(TailraceConfig config) {
         boolean mayRefuse = parts.size() > 1
-                && parts.get(0).name().equals("engine")
+                && parts.getFirst().name().equals("engine")
                 && config.eachSource().stream().allMatch(each -> new EngineOperations(each).isSourceUnfit());
         return mayRefuse ? startInOrder(parts) : start(config);
     }

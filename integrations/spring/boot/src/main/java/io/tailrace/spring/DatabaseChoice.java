@@ -66,7 +66,7 @@ public final class DatabaseChoice {
                     "%d transaction managers are known to use Tailrace's DataSource: declare one, and mark it with @TailraceDataSource"
                             .formatted(matching.size()));
         }
-        return matching.get(0);
+        return matching.getFirst();
     }
 
     /** The managers for JDBC, JPA and Hibernate all have this property, but no common type for it. */

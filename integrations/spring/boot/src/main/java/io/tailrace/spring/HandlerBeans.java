@@ -62,7 +62,7 @@ final class HandlerBeans implements BeanPostProcessor, SmartInitializingSingleto
         Set<Object> seen = Collections.newSetFromMap(new IdentityHashMap<>());
         for (String name : names) {
             if (!beans.isSingleton(name)) {
-                problems.add(notSingleton(methodsOfBean(name).get(0), name));
+                problems.add(notSingleton(methodsOfBean(name).getFirst(), name));
                 continue;
             }
             Object bean = beans.getBean(name);
@@ -125,7 +125,7 @@ final class HandlerBeans implements BeanPostProcessor, SmartInitializingSingleto
                 && !methodsOf(bean.getClass()).isEmpty()) {
             throw new StartRefused(
                     "%s would never run, because the bean '%s' is declared with another type; let its @Bean method return that class"
-                            .formatted(methodsOf(bean.getClass()).get(0), name));
+                            .formatted(methodsOf(bean.getClass()).getFirst(), name));
         }
         return bean;
     }

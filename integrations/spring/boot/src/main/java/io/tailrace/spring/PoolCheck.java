@@ -51,7 +51,7 @@ final class PoolCheck {
                 problems.addAll(new CommandTable(tables, timeout).checkRequirements(connection));
                 if (!subscriptions.isEmpty()) {
                     problems.addAll(
-                            new InboxTable(subscriptions.get(0).name(), tables, timeout).checkRequirements(connection));
+                            new InboxTable(subscriptions.getFirst().name(), tables, timeout).checkRequirements(connection));
                 }
             } finally {
                 connection.rollback();

@@ -43,7 +43,7 @@ public final class SpringConnections {
                 && !root.containsKey("source")
                 && !isFromProperties(details)) {
             root.remove("sources");
-            root.put("source", copy(list.get(0)));
+            root.put("source", copy(list.getFirst()));
         }
         Map<String, Object> source = copy(root.get("source"));
         if (!isFromProperties(details)) {

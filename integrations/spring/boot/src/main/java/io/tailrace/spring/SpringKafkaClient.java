@@ -53,7 +53,7 @@ public final class SpringKafkaClient {
                 .filter(other ->
                         !known.containsAll(other.security.keySet()) || (bundle == null && other.bundle != null))
                 .toList();
-        boolean agree = offers.stream().allMatch(offer -> offer.hasSecurityOf(offers.get(0)));
+        boolean agree = offers.stream().allMatch(offer -> offer.hasSecurityOf(offers.getFirst()));
         if (!agree
                 && !known.contains(PROTOCOL)
                 && offers.stream().anyMatch(offer -> offer.security.containsKey(PROTOCOL))) {
@@ -61,7 +61,7 @@ public final class SpringKafkaClient {
                     "spring.kafka.consumer and spring.kafka.producer have different security settings:"
                             + " set those for Tailrace, with security.protocol, in spring.kafka.admin or tailrace.kafka.properties");
         }
-        SpringKafkaClient chosen = agree && !offers.isEmpty() ? offers.get(0) : this;
+        SpringKafkaClient chosen = agree && !offers.isEmpty() ? offers.getFirst() : this;
         Map<String, String> merged = new HashMap<>(security);
         merged.putAll(chosen.security);
         return new SpringKafkaClient(address, null, bundle == null ? chosen.bundle : bundle, merged);
@@ -84,7 +84,7 @@ public final class SpringKafkaClient {
             throw new StartRefused("spring.kafka.consumer and spring.kafka.producer have different bootstrap-servers:"
                     + " set spring.kafka.bootstrap-servers to those of Tailrace's cluster");
         }
-        return given.get(0);
+        return given.getFirst();
     }
 
     private static List<String> serversOf(String client, Binder binder) {

@@ -108,7 +108,7 @@ final class SpringMigration {
         if (!runsExecutor() || !context.containsBean("tailraceConfigLoader")) {
             return;
         }
-        SourceConfig source = context.getBean(TailraceConfig.class).sources().get(0);
+        SourceConfig source = context.getBean(TailraceConfig.class).sources().getFirst();
         try (Connection configured =
                 Sessions.of(source, SessionPurpose.OPERATOR).open()) {
             if (!Logins.isSameDatabase(configured, migrated)) {
@@ -156,7 +156,7 @@ final class SpringMigration {
         return context.getBeanProvider(TailraceConfig.class)
                 .getIfAvailable(() -> new SpringSettings(context.getEnvironment()).forClient())
                 .sources()
-                .get(0)
+                .getFirst()
                 .tables();
     }
 
@@ -168,7 +168,7 @@ final class SpringMigration {
         }
         SchemaUpdate update = config == null
                 ? withoutRuntime()
-                : SchemaUpdate.of(config.eachSource().get(0));
+                : SchemaUpdate.of(config.eachSource().getFirst());
         return context.getBeanProvider(TailraceMigrationAutoConfiguration.WithoutSlot.class)
                                 .getIfAvailable()
                         == null

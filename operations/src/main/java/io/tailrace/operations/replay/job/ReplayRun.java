@@ -139,7 +139,7 @@ final class ReplayRun {
             }
             List<DeadLetter> letters = nextStep(rest);
             rest = rest.subList(letters.size(), rest.size());
-            DeadLetter last = letters.get(letters.size() - 1);
+            DeadLetter last = letters.getLast();
             step = new ReplayStep(
                     ReplayStep.keyOf(last), PageCursor.of(last).encode(), false, evidence.before(letters));
             job = job.with(job.progress().plus(0, 0, List.of(), step.rows()));

@@ -44,7 +44,7 @@ public record ReplaySelection(
                 sorted.stream().mapToLong(DeadLetter::lastActivityMs).max().orElse(0),
                 sorted.isEmpty()
                         ? ""
-                        : PageCursor.of(sorted.get(sorted.size() - 1)).encode());
+                        : PageCursor.of(sorted.getLast()).encode());
     }
 
     /** Returns a copy that relies on the time of the failures alone, because the letters have got other offsets. */

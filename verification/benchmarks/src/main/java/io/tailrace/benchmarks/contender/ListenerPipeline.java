@@ -112,7 +112,7 @@ final class ListenerPipeline implements ContenderPipeline {
     /** A turn has events of one name, so the first tells how to handle all. */
     private static void handle(Connection connection, List<ConsumerRecord<String, byte[]>> records)
             throws SQLException {
-        if (header(records.get(0), "ce_type").equals(ReceivedEvents.SHARED_NAME)) {
+        if (header(records.getFirst(), "ce_type").equals(ReceivedEvents.SHARED_NAME)) {
             handleTogether(connection, records);
             return;
         }

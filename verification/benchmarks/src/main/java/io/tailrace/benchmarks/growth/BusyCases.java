@@ -75,7 +75,7 @@ final class BusyCases {
                         Double.parseDouble(
                                 trial.sql.texts("""
                         SELECT max(coalesce((began_micros - micros) / 1e3::float8, 'Infinity'))
-                        FROM probe LEFT JOIN effect ON number = n WHERE line = '%s'""".formatted(probe.line)).get(0)));
+                        FROM probe LEFT JOIN effect ON number = n WHERE line = '%s'""".formatted(probe.line)).getFirst()));
             }
             long last = trial.sql.number("SELECT max(began_micros) FROM effect");
             trial.put("the whole burst", hasEnded ? (last - due) / 1e3 : Double.POSITIVE_INFINITY);

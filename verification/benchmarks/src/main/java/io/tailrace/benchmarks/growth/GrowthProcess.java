@@ -63,8 +63,8 @@ record GrowthProcess(
                 ? List.of(item.small / scale, item.large / scale)
                 : Stream.of(statedSizes.split(":", -1)).map(Integer::valueOf).toList();
         // The large size runs first, so that cold code cannot lower a ratio.
-        var large = trial().run(item, sizes.get(sizes.size() - 1));
-        Map<String, Map<String, Double>> small = sizes.size() == 1 ? Map.of() : trial().run(item, sizes.get(0));
+        var large = trial().run(item, sizes.getLast());
+        Map<String, Map<String, Double>> small = sizes.size() == 1 ? Map.of() : trial().run(item, sizes.getFirst());
         StringBuilder table = new StringBuilder("\t%s: %s %s, measured in %d s"
                 .formatted(
                         item,

@@ -184,7 +184,7 @@ final class InstallationLines {
     private String firstId(String rows) throws SQLException {
         return trial.sql
                 .texts("SELECT coalesce((SELECT id FROM tailrace." + rows + " LIMIT 1), gen_random_uuid())")
-                .get(0);
+                .getFirst();
     }
 
     private static String withIds(String line, List<String> ids) {

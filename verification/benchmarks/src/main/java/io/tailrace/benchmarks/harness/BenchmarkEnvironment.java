@@ -65,7 +65,7 @@ public final class BenchmarkEnvironment implements AutoCloseable {
                 builder.setting("log.cleaner.dedupe.buffer.size", "4194304");
             }
             if (node > 1) {
-                builder.joining(brokers.get(0), node);
+                builder.joining(brokers.getFirst(), node);
             }
             addition.accept(builder);
             options.broker().forEach(builder::setting);
@@ -169,7 +169,7 @@ public final class BenchmarkEnvironment implements AutoCloseable {
             }
         }
         if (!failures.isEmpty()) {
-            throw new IllegalStateException("the comparison did not end cleanly: " + failures, failures.get(0));
+            throw new IllegalStateException("the comparison did not end cleanly: " + failures, failures.getFirst());
         }
     }
 }

@@ -52,13 +52,13 @@ public final class BenchmarkPostgres implements AutoCloseable {
     }
 
     public String version() throws SQLException {
-        return measured.sql().texts("SHOW server_version").get(0);
+        return measured.sql().texts("SHOW server_version").getFirst();
     }
 
     /** The process id of the postmaster, the parent of all server processes. */
     public long postmasterPid() throws IOException {
         Path file = server.dataDirectory().resolve("postmaster.pid");
-        return Long.parseLong(Files.readAllLines(file).get(0));
+        return Long.parseLong(Files.readAllLines(file).getFirst());
     }
 
     @Override

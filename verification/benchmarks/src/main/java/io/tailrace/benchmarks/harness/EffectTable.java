@@ -58,6 +58,6 @@ record EffectTable(Connection connection) {
     }
 
     private long number(String query) throws SQLException {
-        return SqlRunner.list(connection, query, row -> row.getLong(1)).get(0);
+        return SqlRunner.list(connection, query, row -> row.getLong(1)).getFirst();
     }
 }

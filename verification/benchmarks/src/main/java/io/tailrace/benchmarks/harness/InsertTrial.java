@@ -186,7 +186,7 @@ public final class InsertTrial {
 
     private void requireRows(String table, long expected) throws SQLException {
         long rows = SqlRunner.list(connection, "SELECT count(*) FROM " + table, row -> row.getLong(1))
-                .get(0);
+                .getFirst();
         connection.commit();
         if (rows != expected) {
             throw new IllegalStateException("%s has %d rows of %d".formatted(table, rows, expected));

@@ -104,7 +104,7 @@ public final class NoisyTrial {
         SilentReceiver receiver = environment.closeLater(new SilentReceiver());
         RunningContender running = environment
                 .start(List.of(contender), 1, "--receiver-port=" + receiver.port())
-                .get(0);
+                .getFirst();
         CommandTurns warmUp = new CommandTurns(environment, running);
         for (int i = 0; i < WARM_UP_TURNS; i++) {
             warmUp.rate(CommandTurns.Work.COMMAND);

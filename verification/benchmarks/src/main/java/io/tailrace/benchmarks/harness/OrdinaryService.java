@@ -170,7 +170,7 @@ public final class OrdinaryService {
         }
 
         private JavaProcess process() {
-            return started.get(started.size() - 1);
+            return started.getLast();
         }
 
         private Path file(String ending) {

@@ -43,7 +43,7 @@ public final class RunningContender implements AutoCloseable {
     }
 
     Connection connection() throws SQLException {
-        return connections(1).get(0);
+        return connections(1).getFirst();
     }
 
     /** The connections of a {@link PacedWriter}. They stay open, because a new backend's first rows are slow. */

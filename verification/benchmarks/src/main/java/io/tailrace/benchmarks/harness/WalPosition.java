@@ -11,6 +11,6 @@ final class WalPosition {
 
     static long of(Connection connection) throws SQLException {
         return SqlRunner.list(connection, "SELECT pg_current_wal_insert_lsn() - '0/0'", row -> row.getLong(1))
-                .get(0);
+                .getFirst();
     }
 }

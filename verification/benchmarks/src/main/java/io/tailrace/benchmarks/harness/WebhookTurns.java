@@ -59,7 +59,7 @@ public final class WebhookTurns {
         this.tailrace = running.get(0);
         this.payload = tailrace.sql
                 .texts("SELECT " + RowSql.PAYLOAD + " FROM (SELECT 0 AS n) one")
-                .get(0);
+                .getFirst();
         for (Sender sender : senders) {
             var _ = burst(sender, PER_TRANSACTION);
             settle(sender);
@@ -130,7 +130,7 @@ public final class WebhookTurns {
         tailrace.await(
                 1,
                 () -> SqlRunner.list(tailrace.connection(), isDone, row -> row.getLong(1))
-                        .get(0));
+                        .getFirst());
     }
 
     private RunningContender contender(Sender sender) {

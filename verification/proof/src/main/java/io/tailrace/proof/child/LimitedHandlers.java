@@ -95,7 +95,7 @@ public final class LimitedHandlers {
                 "INSERT INTO proof_limited_effect VALUES ('%s') RETURNING (extract(epoch FROM now()) * 1000000)::bigint"
                         .formatted(command.id());
         long claimed =
-                SqlRunner.list(command.connection(), sql, row -> row.getLong(1)).get(0);
+                SqlRunner.list(command.connection(), sql, row -> row.getLong(1)).getFirst();
         return run(number, command, claimed, entered);
     }
 

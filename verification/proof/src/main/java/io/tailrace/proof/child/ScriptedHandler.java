@@ -116,7 +116,7 @@ public final class ScriptedHandler implements CommandHandler {
     static boolean continuesTransaction(Connection connection) throws SQLException {
         String previous = LAST_TRANSACTION.get();
         String current = SqlRunner.list(connection, "SELECT pg_current_xact_id()", row -> row.getString(1))
-                .get(0);
+                .getFirst();
         LAST_TRANSACTION.set(current);
         return current.equals(previous);
     }

@@ -193,7 +193,7 @@ final class ExecutorFaults {
                     return !testbed.sql.texts(sharers).isEmpty();
                 }),
                 "no executor committed several commands in one transaction");
-        int victim = NAMES.indexOf(testbed.sql.texts(sharers).get(0));
+        int victim = NAMES.indexOf(testbed.sql.texts(sharers).getFirst());
         executors
                 .get(victim)
                 .blockAt(

@@ -250,7 +250,7 @@ final class SwarmLedger {
     }
 
     private long count(String rows) throws SQLException {
-        return Long.parseLong(texts("SELECT count(*) FROM " + rows).get(0));
+        return Long.parseLong(texts("SELECT count(*) FROM " + rows).getFirst());
     }
 
     /** Counts each row of the query as a violation. */

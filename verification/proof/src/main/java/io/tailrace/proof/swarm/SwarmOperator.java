@@ -203,7 +203,7 @@ final class SwarmOperator implements AutoCloseable {
         }
         String outcome = SqlRunner.list(
                         connection, "SELECT tailrace.request_cancel('%s')".formatted(id), row -> row.getString(1))
-                .get(0);
+                .getFirst();
         if (locks) {
             locker.rollback();
         }

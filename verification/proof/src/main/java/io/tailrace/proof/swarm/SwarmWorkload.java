@@ -86,7 +86,7 @@ final class SwarmWorkload {
                 .toList();
         if (features.contains(Feature.SCHEDULES)) {
             String payload = new SwarmMain.Script(0, 0, false).toJson();
-            SqlRunner.execute(connection, DECLARE, SCHEDULE, SwarmMain.name(false, false, false), keys.get(0), payload);
+            SqlRunner.execute(connection, DECLARE, SCHEDULE, SwarmMain.name(false, false, false), keys.getFirst(), payload);
         }
         if (features.contains(Feature.BREAKERS)) {
             insertPolling();
@@ -105,7 +105,7 @@ final class SwarmWorkload {
     /** Inserts commands that open a circuit breaker, and that all snooze when the outage is over. */
     private void insertPolling() throws SQLException {
         var script = new SwarmMain.Script(0, clock.millis() + MAX_OUTAGE_MS, false, true, 0);
-        String tenant = uses(Feature.TENANTS, 1) ? TENANT_IDS.get(0) : null;
+        String tenant = uses(Feature.TENANTS, 1) ? TENANT_IDS.getFirst() : null;
         for (int i = 0; i < POLLING_KEYS; i++) {
             UUID id = new UUID(random.nextLong(), random.nextLong());
             SwarmRow row = new SwarmRow(id, SwarmMain.POLLING, "polling-" + round + "/" + i, tenant, script);

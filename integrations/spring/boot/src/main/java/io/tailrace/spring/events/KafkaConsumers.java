@@ -77,7 +77,7 @@ public final class KafkaConsumers {
                     method -> !method.isBridge()
                             && isConsumer(method)
                             && !usesTailracesFactory(
-                                    AnnotatedElementUtils.isAnnotated(method, CONSUMERS.get(0)) ? method : type)));
+                                    AnnotatedElementUtils.isAnnotated(method, CONSUMERS.getFirst()) ? method : type)));
         } catch (RuntimeException | LinkageError lacksAnOptionalClass) {
             return List.of();
         }
@@ -89,7 +89,7 @@ public final class KafkaConsumers {
 
     /** That factory reports each object that it has read. */
     private static boolean usesTailracesFactory(AnnotatedElement element) {
-        var listener = AnnotatedElementUtils.getMergedAnnotationAttributes(element, CONSUMERS.get(0), false, false);
+        var listener = AnnotatedElementUtils.getMergedAnnotationAttributes(element, CONSUMERS.getFirst(), false, false);
         return listener != null && "tailraceListeners".equals(listener.get("containerFactory"));
     }
 

@@ -267,7 +267,7 @@ public final class PendingEvents implements TransactionSynchronization {
                 due.forEach(this::dequeue);
                 return;
             }
-            EventTarget target = due.get(0).target();
+            EventTarget target = due.getFirst().target();
             target.transaction().accept(connection -> {
                 Optional.ofNullable(sqlWrites.get(target)).ifPresent(SqlWrites::pair);
                 insertByOrigin(
@@ -302,7 +302,7 @@ public final class PendingEvents implements TransactionSynchronization {
             }
         }
         try {
-            Entry first = due.get(0);
+            Entry first = due.getFirst();
             List<Event> events = batch.stream().map(Entry::event).toList();
             Iterator<UUID> ids = OutboxHook.write(first.target().outbox(), connection, events, first.origin())
                     .iterator();

@@ -44,7 +44,7 @@ public final class SettingsTree {
 
     /** Sets the value at a path, or removes it if the value is null. Skipped elements of a list are null. */
     public static void put(Map<String, Object> map, List<?> path, @Nullable Object value) {
-        String name = path.get(0).toString();
+        String name = path.getFirst().toString();
         Object changed = with(map.get(name), path.subList(1, path.size()), value);
         if (changed == null) {
             map.remove(name);
@@ -62,7 +62,7 @@ public final class SettingsTree {
         if (path.isEmpty() || (node == null && value == null)) {
             return value;
         }
-        if (path.get(0) instanceof Integer index) {
+        if (path.getFirst() instanceof Integer index) {
             List<@Nullable Object> list = new ArrayList<>();
             if (node instanceof List<?> given) {
                 list.addAll(given);

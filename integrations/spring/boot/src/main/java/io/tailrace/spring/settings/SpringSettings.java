@@ -183,7 +183,7 @@ public final class SpringSettings {
         try {
             if (isList) {
                 String text = environment.resolveRequiredPlaceholders(written);
-                return match.path().get(match.path().size() - 1) instanceof Integer
+                return match.path().getLast() instanceof Integer
                         ? text
                         : Arrays.stream(text.split(",", -1))
                                 .map(String::strip)
@@ -359,7 +359,7 @@ public final class SpringSettings {
         if (within.isEmpty()) {
             return problem.line().isPresent() ? file + ", " + problem : name + problem.message();
         }
-        Setting last = within.get(within.size() - 1);
+        Setting last = within.getLast();
         String place = last.property().place();
         if (within.stream().anyMatch(setting -> !setting.replaces().equals(last.replaces()))) {
             return "%s%s (near %s)".formatted(name, problem.message(), place);

@@ -31,7 +31,7 @@ public class OfflineConfiguration {
         ConfigCustomizer tailraceTestSettings() {
             return root -> {
                 Object given = root.remove("sources") instanceof List<?> list && !list.isEmpty()
-                        ? list.get(0)
+                        ? list.getFirst()
                         : root.get("source");
                 Map<String, Object> source = new HashMap<>(Map.of("database", "unused", "user", "unused"));
                 if (given instanceof Map<?, ?> keys && keys.get("tables") instanceof Map<?, ?> tables) {

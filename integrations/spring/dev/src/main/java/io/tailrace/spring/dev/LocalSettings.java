@@ -141,7 +141,7 @@ final class LocalSettings {
                 throw new StartRefused("the local servers have one database, and tailrace.sources names several:"
                         + " name only one in a profile for local runs and tests, or use your own servers");
             }
-            source = sources.get(0);
+            source = sources.getFirst();
         }
         String port = Integer.toString(local.postgresPort());
         root.put("source", Map.of("host", "127.0.0.1", "port", port, "database", "app", "user", "postgres"));
