@@ -12,6 +12,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
+import java.util.stream.Gatherers;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -124,14 +125,10 @@ final class PermitKeeper {
         Connection connection = session;
         try {
             if (connection != null) {
-                List<PermitTable.Ask> asks = limiter.lastAsks();
-                for (int from = 0; from < asks.size(); from += SyncInterval.MAX_ASKS) {
-                    table.sync(
-                            connection,
-                            executor,
-                            generation,
-                            asks.subList(from, Math.min(asks.size(), from + SyncInterval.MAX_ASKS)),
-                            SyncInterval.MIN_TERM);
+                for (List<PermitTable.Ask> asks : limiter.lastAsks().stream()
+                        .gather(Gatherers.windowFixed(SyncInterval.MAX_ASKS))
+                        .toList()) {
+                    table.sync(connection, executor, generation, asks, SyncInterval.MIN_TERM);
                 }
             }
         } catch (SQLException error) {

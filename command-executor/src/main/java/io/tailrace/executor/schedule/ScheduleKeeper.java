@@ -29,6 +29,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.LongSupplier;
+import java.util.stream.Gatherers;
 import javax.sql.DataSource;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -254,8 +255,11 @@ public final class ScheduleKeeper implements AutoCloseable {
     private boolean advanceSlice(ScheduleTable table, List<String> names) throws SQLException {
         long endNanos = nanoTime.getAsLong() + TIME_SLICE.toNanos();
         boolean advancedAll = true;
-        for (int from = 0; from < names.size() && !loop.isStopped(); from += BATCH_SIZE) {
-            List<String> batch = names.subList(from, Math.min(names.size(), from + BATCH_SIZE));
+        for (List<String> batch :
+                names.stream().gather(Gatherers.windowFixed(BATCH_SIZE)).toList()) {
+            if (loop.isStopped()) {
+                break;
+            }
             List<Step> steps = new ArrayList<>();
             for (Row row : table.read(batch)) {
                 try {

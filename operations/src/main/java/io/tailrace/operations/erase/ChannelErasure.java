@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.Predicate;
+import java.util.stream.Gatherers;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -100,7 +101,8 @@ final class ChannelErasure {
     private void erase(Connection connection, Predicate<Row> selects, Predicate<Row> stays) throws SQLException {
         progress.begin("erasing rows of " + channel());
         List<Row> selected = rows.stream().filter(selects).toList();
-        for (List<Row> batch : Statements.batches(selected, BATCH_ROWS)) {
+        for (List<Row> batch :
+                selected.stream().gather(Gatherers.windowFixed(BATCH_ROWS)).toList()) {
             Statements.begin(connection);
             Map<UUID, Row> taken = table.take(connection, batch);
             List<Row> erasable = new ArrayList<>();

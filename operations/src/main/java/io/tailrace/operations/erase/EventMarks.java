@@ -10,6 +10,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.stream.Gatherers;
 
 /**
  * The target's events in one database, for the table of erased events. An inbox row binds one subscription until the row
@@ -30,7 +31,8 @@ record EventMarks(String table, List<Event> events, List<Event> unmarked) {
     static EventMarks find(Connection connection, TableNames tables, List<Event> events) throws SQLException {
         String table = tables.qualified(TableNames.ERASED_EVENT);
         Map<UUID, Event> unmarked = new HashMap<>();
-        for (List<Event> batch : Statements.batches(events, Statements.READ_BATCH)) {
+        for (List<Event> batch :
+                events.stream().gather(Gatherers.windowFixed(Statements.READ_BATCH)).toList()) {
             batch.forEach(event -> unmarked.putIfAbsent(event.id(), event));
             Sql.list(
                             connection,
@@ -51,7 +53,8 @@ record EventMarks(String table, List<Event> events, List<Event> unmarked) {
     /** Commits each batch, and returns the numbers of new marks. */
     ErasureCounts write(Connection connection, Progress progress) throws SQLException {
         progress.begin("marking events");
-        for (List<Event> batch : Statements.batches(events, Statements.READ_BATCH)) {
+        for (List<Event> batch :
+                events.stream().gather(Gatherers.windowFixed(Statements.READ_BATCH)).toList()) {
             Statements.begin(connection);
             Sql.run(connection, WRITE.formatted(table), Sql.array(connection, "uuid", batch, Event::id));
             Commits.commit(connection);

@@ -17,6 +17,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.stream.Gatherers;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -91,7 +92,8 @@ record InboxRows(TableNames tables, String source, SubscriptionConfig subscripti
         // Events of the target may share an id, and then a row.
         Map<UUID, Row> rows = new LinkedHashMap<>();
         boolean hasErased = false;
-        for (List<Event> batch : Statements.batches(events, Statements.READ_BATCH)) {
+        for (List<Event> batch :
+                events.stream().gather(Gatherers.windowFixed(Statements.READ_BATCH)).toList()) {
             Map<UUID, Stored> all = read(connection, Sql.array(connection, "uuid", batch, Event::id));
             for (Event event : batch) {
                 Stored stored = all.get(event.id());

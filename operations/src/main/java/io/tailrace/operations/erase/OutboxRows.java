@@ -20,6 +20,7 @@ import java.util.OptionalInt;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.Predicate;
+import java.util.stream.Gatherers;
 import java.util.stream.IntStream;
 
 /**
@@ -49,7 +50,8 @@ record OutboxRows(TailraceConfig source, ErasureTarget target) {
     /** Returns those of the ids that an event outside the target has too. */
     Set<UUID> shared(Connection connection, List<UUID> ids) throws SQLException {
         Set<UUID> shared = new HashSet<>();
-        for (List<UUID> batch : Statements.batches(ids, Statements.READ_BATCH)) {
+        for (List<UUID> batch :
+                ids.stream().gather(Gatherers.windowFixed(Statements.READ_BATCH)).toList()) {
             shared.addAll(Sql.list(
                     connection,
                     OF_OTHERS.formatted(table(), target.condition(NAME)),
@@ -64,7 +66,8 @@ record OutboxRows(TailraceConfig source, ErasureTarget target) {
             throws SQLException {
         progress.begin("erasing events");
         ErasureCounts deleted = new ErasureCounts();
-        for (List<UUID> batch : Statements.batches(ids, Statements.READ_BATCH)) {
+        for (List<UUID> batch :
+                ids.stream().gather(Gatherers.windowFixed(Statements.READ_BATCH)).toList()) {
             Array array = connection.createArrayOf("uuid", batch.toArray());
             acceptRepeated(connection, array, operator);
             try {

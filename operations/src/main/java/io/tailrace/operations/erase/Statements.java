@@ -9,7 +9,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import java.util.function.Predicate;
-import java.util.stream.IntStream;
 
 /** The ways in which an erasure uses a connection. */
 final class Statements {
@@ -63,11 +62,5 @@ final class Statements {
             }
             return found;
         }
-    }
-
-    static <T> List<List<T>> batches(List<T> all, int size) {
-        return IntStream.iterate(0, from -> from < all.size(), from -> from + size)
-                .mapToObj(from -> all.subList(from, Math.min(all.size(), from + size)))
-                .toList();
     }
 }

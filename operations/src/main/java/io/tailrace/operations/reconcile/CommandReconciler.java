@@ -13,6 +13,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.UUID;
+import java.util.stream.Gatherers;
 
 /** Sends all pending and dead commands to the router again, as WAL control messages. */
 final class CommandReconciler {
@@ -83,7 +84,8 @@ final class CommandReconciler {
                 .with("if_early", ControlAction.RESCHEDULE.text())
                 .with("if_due", ControlAction.WAKE.text())
                 .with("lock_to_send", DueOrder.lockToSend(table));
-        for (List<UUID> batch : UnfinishedRows.batches(commands, BATCH_ROWS)) {
+        for (List<UUID> batch :
+                commands.stream().gather(Gatherers.windowFixed(BATCH_ROWS)).toList()) {
             Array ids = Sql.array(connection, "uuid", batch, id -> id);
             Sql.run(connection, sql.fill(RAISE_REVISIONS), ids);
             Sql.run(connection, sql.fill(SEND), ids);

@@ -32,6 +32,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Predicate;
+import java.util.stream.Gatherers;
 import java.util.stream.IntStream;
 
 /**
@@ -166,7 +167,8 @@ final class InboxReconciler {
         return database.call("loading the unfinished events", connection -> {
             List<UUID> lost = new ArrayList<>();
             try (InboxEventLoader loader = new InboxEventLoader(config)) {
-                for (List<UUID> batch : UnfinishedRows.batches(unfinished, BATCH_ROWS)) {
+                for (List<UUID> batch :
+                        unfinished.stream().gather(Gatherers.windowFixed(BATCH_ROWS)).toList()) {
                     List<InboxRow> rows = query(connection, SELECT.formatted(InboxRow.COLUMNS, inbox), batch);
                     List<Optional<StoredEvent>> events = loader.load(connection, rows);
                     IntStream.range(0, rows.size())
@@ -182,7 +184,8 @@ final class InboxReconciler {
     private void sendUnfinished(Connection connection, RedeliveryWriter writer) throws SQLException {
         LastCopies copies = new LastCopies(config, subscription.name());
         try (InboxEventLoader loader = new InboxEventLoader(config)) {
-            for (List<UUID> batch : UnfinishedRows.batches(unfinished, BATCH_ROWS)) {
+            for (List<UUID> batch :
+                    unfinished.stream().gather(Gatherers.windowFixed(BATCH_ROWS)).toList()) {
                 List<InboxRow> rows = query(connection, SELECT.formatted(InboxRow.COLUMNS, inbox), batch);
                 List<Optional<StoredEvent>> events = loader.load(connection, rows);
                 List<UUID> marked = Sql.list(
@@ -262,7 +265,8 @@ final class InboxReconciler {
                         .filter(event -> !withheld.contains(event.row().rawPartition(), event.placedHeaders()))
                         .filter(event -> !discarded.contains(event.row().id().toString(), event.placedHeaders()))
                         .toList();
-                for (List<Event> batch : UnfinishedRows.batches(delivered, BATCH_ROWS)) {
+                for (List<Event> batch :
+                        delivered.stream().gather(Gatherers.windowFixed(BATCH_ROWS)).toList()) {
                     open(connection, selectUnhandled(connection, batch, mayBeRefused), writer);
                 }
             });

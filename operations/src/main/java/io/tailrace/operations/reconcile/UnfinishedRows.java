@@ -8,7 +8,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
-import java.util.stream.IntStream;
 
 /** The ids of a channel's pending and dead rows, in the order in which they are to be sent. Immutable once it is read. */
 final class UnfinishedRows {
@@ -62,11 +61,5 @@ final class UnfinishedRows {
 
     long pending() {
         return ids.size() - dead;
-    }
-
-    static <T> List<List<T>> batches(List<T> all, int size) {
-        return IntStream.iterate(0, from -> from < all.size(), from -> from + size)
-                .mapToObj(from -> all.subList(from, Math.min(all.size(), from + size)))
-                .toList();
     }
 }

@@ -34,6 +34,7 @@ import java.util.UUID;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.Gatherers;
 import java.util.stream.Stream;
 import org.apache.kafka.common.KafkaException;
 import org.jspecify.annotations.Nullable;
@@ -130,9 +131,10 @@ final class CommandDeadLetters {
         Map<String, LetterResult> outcomes = new LinkedHashMap<>();
         Set<String> lockedKeys = new HashSet<>();
         try (SyncProducer auditProducer = new SyncProducer(config)) {
-            for (int from = 0; from < letters.size(); from += DeadLetterTransactions.BATCH_ROWS) {
-                int to = Math.min(letters.size(), from + DeadLetterTransactions.BATCH_ROWS);
-                List<LetterResult> evaluated = plan.apply(letters.subList(from, to));
+            for (List<DeadLetter> batch : letters.stream()
+                    .gather(Gatherers.windowFixed(DeadLetterTransactions.BATCH_ROWS))
+                    .toList()) {
+                List<LetterResult> evaluated = plan.apply(batch);
                 // Write the audit records first, so that a crash cannot leave an unaudited requeue.
                 auditProducer.write(
                         toRequeue(evaluated).map(records::requeueAudit).toList());

@@ -23,6 +23,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.function.BiConsumer;
 import java.util.stream.Collectors;
+import java.util.stream.Gatherers;
 import java.util.stream.Stream;
 
 /** Reads and changes the command rows or inbox rows of dead letters, in the database of each source. */
@@ -194,15 +195,14 @@ public final class DeadLetterRows {
      */
     private void forEachBatch(List<DeadLetter> letters, BiConsumer<SourceConfig, List<DeadLetter>> work) {
         for (TailraceConfig sourceConfig : config.eachSource()) {
-            List<DeadLetter> sourceLetters = withRows(letters)
+            List<List<DeadLetter>> batches = withRows(letters)
                     .filter(letter -> config.sources().size() == 1
                             || letter.source().isEmpty()
                             || letter.source().equals(sourceConfig.ceSource()))
+                    .gather(Gatherers.windowFixed(BATCH_SIZE))
                     .toList();
-            for (int from = 0; from < sourceLetters.size(); from += BATCH_SIZE) {
-                work.accept(
-                        sourceConfig.source(),
-                        sourceLetters.subList(from, Math.min(sourceLetters.size(), from + BATCH_SIZE)));
+            for (List<DeadLetter> batch : batches) {
+                work.accept(sourceConfig.source(), batch);
             }
         }
     }

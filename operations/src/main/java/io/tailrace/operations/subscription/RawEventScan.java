@@ -28,6 +28,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.stream.Gatherers;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.TopicPartition;
@@ -119,8 +120,9 @@ public final class RawEventScan implements AutoCloseable {
         for (Map<TopicPartition, Long> group : PartitionHistory.read(config).inOrderOfGrowth(ends)) {
             ScanResult result = scanner.scanBatches(from, group, ScanLimit.idle(READ_TIMEOUT), records -> {
                 List<Event> events = select(records, window, leftOut);
-                for (int i = 0; i < events.size(); i += BATCH_EVENTS) {
-                    visitor.visit(events.subList(i, Math.min(events.size(), i + BATCH_EVENTS)));
+                for (List<Event> batch :
+                        events.stream().gather(Gatherers.windowFixed(BATCH_EVENTS)).toList()) {
+                    visitor.visit(batch);
                 }
             });
             if (!result.isComplete()) {

@@ -19,6 +19,7 @@ import java.util.Optional;
 import java.util.PriorityQueue;
 import java.util.Set;
 import java.util.UUID;
+import java.util.stream.Gatherers;
 
 /**
  * Finds overdue commands and sends them to the router again as WAL control messages. Includes dead commands whose dead
@@ -86,11 +87,12 @@ public final class OverdueCommands extends OverdueTable {
             throws SQLException {
         List<Candidate> found = find(connection, overdue, inFlight, stop);
         OverdueCounts dispatched = OverdueCounts.NONE;
-        for (int from = 0;
-                from < found.size() && stop.sleep(TableScanner.STATEMENT_DELAY);
-                from += TableScanner.MAX_ROWS) {
-            dispatched = dispatched.plus(send(
-                    connection, found.subList(from, Math.min(found.size(), from + TableScanner.MAX_ROWS))));
+        for (List<Candidate> batch :
+                found.stream().gather(Gatherers.windowFixed(TableScanner.MAX_ROWS)).toList()) {
+            if (!stop.sleep(TableScanner.STATEMENT_DELAY)) {
+                break;
+            }
+            dispatched = dispatched.plus(send(connection, batch));
         }
         return dispatched;
     }

@@ -19,6 +19,7 @@ import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.Future;
 import java.util.function.Supplier;
+import java.util.stream.Gatherers;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -66,11 +67,11 @@ public final class EventResender implements AutoCloseable {
         try (RecordFetcher raw =
                 new RecordFetcher(config.kafka(), config.topicNames().rawEvents())) {
             for (var partition : lost.entrySet()) {
-                List<Long> offsets =
-                        List.copyOf(partition.getValue().tailMap(0L).keySet());
-                for (int from = 0; from < offsets.size(); from += BATCH_RECORDS) {
-                    var batch = new TreeSet<>(offsets.subList(from, Math.min(offsets.size(), from + BATCH_RECORDS)));
-                    sent += send(raw.fetch(partition.getKey(), batch).stream()
+                List<List<Long>> batches = partition.getValue().tailMap(0L).keySet().stream()
+                        .gather(Gatherers.windowFixed(BATCH_RECORDS))
+                        .toList();
+                for (List<Long> offsets : batches) {
+                    sent += send(raw.fetch(partition.getKey(), new TreeSet<>(offsets)).stream()
                             // In a topic that was recreated, the offset belongs to another event.
                             .filter(record -> String.valueOf(
                                             partition.getValue().get(record.offset()))

@@ -25,7 +25,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
-import java.util.stream.IntStream;
+import java.util.stream.Gatherers;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
 
@@ -115,7 +115,8 @@ final class SharedIds implements AutoCloseable {
     private Map<UUID, Set<Content>> readOutbox(String channel, Set<UUID> ids) throws SQLException {
         Map<UUID, Set<Content>> contents = new HashMap<>();
         String inbox = config.source().tables().qualified(TableNames.DELIVERY);
-        for (List<UUID> batch : batches(ids, ROWS_PER_STATEMENT)) {
+        for (List<UUID> batch :
+                ids.stream().gather(Gatherers.windowFixed(ROWS_PER_STATEMENT)).toList()) {
             String sql = FIRST_ROW.formatted(inbox, tables.outbox(), tables.inserted(), ScrubMark.IS_MARKED);
             tables
                     .queryByIds(sql, row -> Map.entry(row.getObject(1, UUID.class), eventOf(row)), batch, channel)
@@ -137,7 +138,8 @@ final class SharedIds implements AutoCloseable {
         });
         Map<UUID, Set<Content>> contents = new HashMap<>();
         wanted.forEach((partition, ids) -> {
-            for (List<Long> offsets : batches(ids.keySet(), RECORDS_PER_FETCH)) {
+            for (List<Long> offsets :
+                    ids.keySet().stream().gather(Gatherers.windowFixed(RECORDS_PER_FETCH)).toList()) {
                 progress.tick(() -> "reading earlier events whose ids were used again");
                 for (ConsumerRecord<byte[], byte[]> record : rawTopic.fetch(partition, new TreeSet<>(offsets))) {
                     UUID id = Objects.requireNonNull(ids.get(record.offset()));
@@ -152,13 +154,6 @@ final class SharedIds implements AutoCloseable {
             }
         });
         return contents;
-    }
-
-    private static <T> List<List<T>> batches(Set<T> items, int size) {
-        List<T> all = List.copyOf(items);
-        return IntStream.iterate(0, from -> from < all.size(), from -> from + size)
-                .mapToObj(from -> all.subList(from, Math.min(all.size(), from + size)))
-                .toList();
     }
 
     private static StoredEvent eventOf(ResultSet row) throws SQLException {

@@ -27,6 +27,7 @@ import java.util.Objects;
 import java.util.OptionalInt;
 import java.util.UUID;
 import java.util.function.Consumer;
+import java.util.stream.Gatherers;
 
 /**
  * Reads the rows of one source. Each statement is a short transaction of its own, and locks no row.
@@ -375,10 +376,9 @@ final class Tables {
     /** @param first the parameters that come before the ids */
     <T> List<T> queryByIds(String sql, Sql.RowMapper<T> mapper, Collection<UUID> ids, Object... first)
             throws SQLException {
-        List<UUID> all = List.copyOf(ids);
         List<T> rows = new ArrayList<>();
-        for (int from = 0; from < all.size(); from += ROWS_PER_STATEMENT) {
-            List<UUID> batch = all.subList(from, Math.min(all.size(), from + ROWS_PER_STATEMENT));
+        for (List<UUID> batch :
+                ids.stream().gather(Gatherers.windowFixed(ROWS_PER_STATEMENT)).toList()) {
             Object[] parameters = Arrays.copyOf(first, first.length + 1);
             parameters[first.length] = Sql.array(connection, "uuid", batch, id -> id);
             rows.addAll(query(sql, mapper, parameters));

@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
+import java.util.stream.Gatherers;
 
 /** Prints a history for people: its course, the incidents in their order, the names, and last the sums. */
 record HistoryPrinter(ResultPrinter output, History history, ZoneId zone) {
@@ -60,11 +61,9 @@ record HistoryPrinter(ResultPrinter output, History history, ZoneId zone) {
     private void printCourse() {
         List<Interval> all = history.intervals();
         int room = Math.max(1, Math.min(MAX_BARS, output.width() - LABEL_WIDTH));
-        int perBar = (all.size() + room - 1) / room;
-        List<List<Interval>> bars = new ArrayList<>();
-        for (int i = 0; i < all.size(); i += perBar) {
-            bars.add(all.subList(i, Math.min(all.size(), i + perBar)));
-        }
+        int perBar = Math.max(1, Math.ceilDiv(all.size(), room));
+        List<List<Interval>> bars =
+                all.stream().gather(Gatherers.windowFixed(perBar)).toList();
         Instant end = Collections.min(List.of(history.window().until(), history.readAt()));
         output.printWrapped(
                 "", "From %s to %s (%s)".formatted(time(history.window().since()), time(end), zone.getId()));
