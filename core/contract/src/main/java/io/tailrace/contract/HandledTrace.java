@@ -10,24 +10,17 @@ import org.jspecify.annotations.Nullable;
  * traceparent}, and Trace Context forbids passing that on unchanged with another state.
  */
 public final class HandledTrace {
-    private static final ThreadLocal<@Nullable Function<String, Optional<String>>> STATES = new ThreadLocal<>();
+    private static final ScopedValue<Function<String, Optional<String>>> STATES = ScopedValue.newInstance();
 
     private HandledTrace() {}
 
     /** Returns the handled row's state if this is its {@code traceparent}. */
     public static Optional<String> stateOf(@Nullable String traceparent) {
-        var states = STATES.get();
-        return states == null || traceparent == null ? Optional.empty() : states.apply(traceparent);
+        return STATES.isBound() && traceparent != null ? STATES.get().apply(traceparent) : Optional.empty();
     }
 
     /** Runs {@code work}, during which {@code states} answers {@link #stateOf} on this thread. */
     public static <T> T within(Function<String, Optional<String>> states, Callable<T> work) throws Exception {
-        var previous = STATES.get();
-        STATES.set(states);
-        try {
-            return work.call();
-        } finally {
-            STATES.set(previous);
-        }
+        return ScopedValue.where(STATES, states).call(work::call);
     }
 }

@@ -1,10 +1,12 @@
 package io.tailrace.formats.json;
 
+import java.util.function.Supplier;
+
 /**
  * The work that the check of one payload may do, because alternatives and patterns can take exponential time. It counts
  * steps, not time, so that a payload gets the same verdict everywhere. Belongs to the thread that checks.
  */
-final class Budget implements AutoCloseable {
+final class Budget {
 
     /** About twenty for each value of the largest payload. */
     private static final long STEPS = 10_000_000;
@@ -16,7 +18,7 @@ final class Budget implements AutoCloseable {
     private static final long LINEAR_MATCHING = 20_000_000;
 
     /** Spares each test of a text a parameter. */
-    private static final ThreadLocal<Budget> CURRENT = new ThreadLocal<>();
+    private static final ScopedValue<Budget> CURRENT = ScopedValue.newInstance();
 
     private long characters = STEPS * CHARACTERS_PER_STEP;
     private long linearMatching = LINEAR_MATCHING;
@@ -32,10 +34,9 @@ final class Budget implements AutoCloseable {
         }
     }
 
-    static Budget open() {
-        Budget budget = new Budget();
-        CURRENT.set(budget);
-        return budget;
+    /** Runs a check with a new budget, which is {@link #current} meanwhile. */
+    static <T> T within(Supplier<T> check) {
+        return ScopedValue.where(CURRENT, new Budget()).call(check::get);
     }
 
     static Budget current() {
@@ -61,10 +62,5 @@ final class Budget implements AutoCloseable {
         boolean affords = cost <= linearMatching;
         linearMatching -= affords ? cost : 0;
         return affords;
-    }
-
-    @Override
-    public void close() {
-        CURRENT.remove();
     }
 }

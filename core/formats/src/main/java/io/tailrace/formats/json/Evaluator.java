@@ -31,9 +31,12 @@ final class Evaluator {
 
     /** Returns an empty list if the payload fits. */
     List<Violation> check(JsonNode payload) {
-        try (Budget budget = Budget.open()) {
-            Outcome outcome = new Evaluation(budget, needsEvaluated).apply(root, payload, Outcome.Place.ROOT);
-            return outcome.fits() ? List.of() : expectations.violations(outcome.failures());
+        try {
+            return Budget.within(() -> {
+                Outcome outcome =
+                        new Evaluation(Budget.current(), needsEvaluated).apply(root, payload, Outcome.Place.ROOT);
+                return outcome.fits() ? List.of() : expectations.violations(outcome.failures());
+            });
         } catch (Budget.ExhaustedException e) {
             return List.of(new Violation(
                     Violation.ROOT,

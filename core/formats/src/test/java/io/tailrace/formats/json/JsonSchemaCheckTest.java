@@ -182,15 +182,15 @@ class JsonSchemaCheckTest {
             @ForAll @StringLength(max = 7) @Chars({'a', 'b', '(', ')', '|', '*', '+', '?', '.', '^', '$'})
                     String pattern,
             @ForAll @StringLength(max = 5) @Chars({'a', 'b'}) String text) {
-        Budget budget = Budget.open();
-        try (budget) {
-            if (Regex.isEcma(pattern)) {
-                boolean expected = Pattern.compile(pattern).matcher(text).find();
-                assertThat(Regex.compile(pattern).matches(text)).isEqualTo(expected);
-                assertThat(Regex.compile("(?=)(?:" + pattern + ")").matches(text))
-                        .isEqualTo(expected);
-            }
+        if (Budget.within(() -> Regex.isEcma(pattern))) {
+            boolean expected = Pattern.compile(pattern).matcher(text).find();
+            assertThat(matches(pattern, text)).isEqualTo(expected);
+            assertThat(matches("(?=)(?:" + pattern + ")", text)).isEqualTo(expected);
         }
+    }
+
+    private static boolean matches(String pattern, String text) {
+        return Budget.within(() -> Regex.compile(pattern).matches(text));
     }
 
     /** The JDK accepts the translation, so RE2/J must too wherever it is chosen. */
@@ -200,11 +200,8 @@ class JsonSchemaCheckTest {
                     @StringLength(max = 8)
                     @Chars({'[', ']', '{', '}', '(', ')', '\\', '^', '-', ',', '?', '0', '2', 's', 'W', 'x', 'u'})
                     String pattern) {
-        Budget budget = Budget.open();
-        try (budget) {
-            if (Regex.isEcma(pattern)) {
-                assertThat(Regex.compile(pattern)).isNotNull();
-            }
+        if (Budget.within(() -> Regex.isEcma(pattern))) {
+            assertThat(Budget.within(() -> Regex.compile(pattern))).isNotNull();
         }
     }
 

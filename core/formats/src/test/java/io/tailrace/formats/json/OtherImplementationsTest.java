@@ -65,11 +65,10 @@ class OtherImplementationsTest {
         Pattern other = Pattern.compile(translated);
         for (int i = 0; i < 10; i++) {
             String text = fill("@".repeat(random.nextInt(6)), () -> pick(random, "a a b A é"));
-            try (Budget budget = Budget.open()) {
-                assertThat(new Backtracker(program, text, budget).find())
-                        .as("%s on %s", pattern, text)
-                        .isEqualTo(other.matcher(text).find());
-            }
+            boolean found = Budget.within(() -> new Backtracker(program, text, Budget.current()).find());
+            assertThat(found)
+                    .as("%s on %s", pattern, text)
+                    .isEqualTo(other.matcher(text).find());
         }
     }
 

@@ -11,7 +11,6 @@ import io.tailrace.executor.handler.RunInfo;
 import io.tailrace.executor.handler.RunInterceptor;
 import java.util.Optional;
 import java.util.concurrent.Callable;
-import org.jspecify.annotations.Nullable;
 import org.springframework.security.core.Authentication;
 
 /**
@@ -19,7 +18,7 @@ import org.springframework.security.core.Authentication;
  * because it may be that of a test or a request, or an interceptor's technical user. Thread-safe.
  */
 final class HandlerUser {
-    private static final ThreadLocal<@Nullable Optional<Authentication>> AT_ENTRY = new ThreadLocal<>();
+    private static final ScopedValue<Optional<Authentication>> AT_ENTRY = ScopedValue.newInstance();
 
     private HandlerUser() {}
 
@@ -38,21 +37,15 @@ final class HandlerUser {
 
     /** A handler that has cleared the context is back to its row's user. */
     static Origin applyTo(Origin origin) {
-        Optional<Authentication> atEntry = AT_ENTRY.get();
         Authentication user = StoredUser.current();
-        return atEntry == null || user == null || atEntry.equals(Optional.of(user))
+        return !AT_ENTRY.isBound() || user == null || AT_ENTRY.get().equals(Optional.of(user))
                 ? origin
                 : StoredUser.write(user, origin);
     }
 
     private static <T> T enter(Callable<T> handler) throws Exception {
-        Optional<Authentication> earlier = AT_ENTRY.get();
-        AT_ENTRY.set(Optional.ofNullable(StoredUser.current()));
-        try {
-            return handler.call();
-        } finally {
-            AT_ENTRY.set(earlier);
-        }
+        return ScopedValue.where(AT_ENTRY, Optional.ofNullable(StoredUser.current()))
+                .call(handler::call);
     }
 
     private static final class Entrance implements RunInterceptor, CommandInterceptor, EventInterceptor {
