@@ -9,6 +9,7 @@ import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.kafka.client.KafkaClients;
 import io.tailrace.kafka.client.KafkaErrors;
 import io.tailrace.kafka.read.TopicFollower;
+import io.tailrace.kafka.read.TopicScanner;
 import io.tailrace.kafka.topic.OperationsTopic;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -59,9 +60,6 @@ public final class OperatorLog {
 
     private static final int CONNECT_TIMEOUT_MS = 1000;
     private static final Duration WRITE_TIMEOUT = Duration.ofSeconds(20);
-
-    /** Longer than another writer's transaction may stay open. */
-    private static final Duration READ_TIMEOUT = Duration.ofSeconds(75);
 
     private final TailraceConfig config;
     private final String topic;
@@ -182,7 +180,7 @@ public final class OperatorLog {
      * @throws KafkaException if Kafka is unreachable or the topic is missing
      */
     public synchronized List<Entry> latest() {
-        follower.catchUp(READ_TIMEOUT, this::clear, this::add);
+        follower.catchUp(TopicScanner.READ_TIMEOUT, this::clear, this::add);
         List<Entry> newestFirst = new ArrayList<>(entries.values());
         Collections.reverse(newestFirst);
         return List.copyOf(newestFirst);

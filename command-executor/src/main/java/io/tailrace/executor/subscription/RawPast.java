@@ -15,7 +15,6 @@ import io.tailrace.kafka.subscription.CatchUp;
 import io.tailrace.kafka.subscription.SubscriptionInput;
 import io.tailrace.kafka.subscription.WithheldEvents;
 import io.tailrace.kafka.topic.PartitionHistory;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -38,9 +37,6 @@ import org.apache.kafka.common.TopicPartition;
  * whose predecessor another executor has left out.
  */
 public final class RawPast {
-
-    /** Longer than a transaction of the router may stay open. */
-    private static final Duration READ_TIMEOUT = Duration.ofSeconds(75);
 
     private record Location(int rawPartition, Place place) {}
 
@@ -91,7 +87,7 @@ public final class RawPast {
             scanner.read(
                     streamStart,
                     ends,
-                    READ_TIMEOUT,
+                    TopicScanner.READ_TIMEOUT,
                     record -> Optional.of(record)
                             .filter(input::takes)
                             .flatMap(taken ->

@@ -6,8 +6,8 @@ import io.tailrace.kafka.deadletter.DeadLetterLog;
 import io.tailrace.kafka.read.CompactedTopicReader;
 import io.tailrace.kafka.read.CompactedTopicReader.LatestRecord;
 import io.tailrace.kafka.read.RecordFetcher;
+import io.tailrace.kafka.read.TopicScanner;
 import io.tailrace.operations.deadletter.DeadLetterCatalog.Group;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -26,9 +26,6 @@ import java.util.stream.Collectors;
  * a usable index, each call reads the whole topic and keeps only the selected letters in memory. Thread-safe.
  */
 public final class DeadLetterReader {
-
-    /** Longer than a writer's transaction may stay open. */
-    private static final Duration READ_TIMEOUT = Duration.ofSeconds(75);
 
     /** The limit for one retention pass. The next pass expires the rest. */
     private static final int MAX_EXPIRED = 50_000;
@@ -77,7 +74,7 @@ public final class DeadLetterReader {
                         .live((position, key) -> position));
         DeadLetterSummarizer summarizer = new DeadLetterSummarizer();
         DeadLetterGroups groups = new DeadLetterGroups();
-        topic.scan(partition -> true, READ_TIMEOUT, record -> {
+        topic.scan(partition -> true, TopicScanner.READ_TIMEOUT, record -> {
             if (selected.contains(new Position(record.partition(), record.offset()))) {
                 DeadLetter letter = summarizer.summarize(DeadLetter.of(channel, LatestRecord.of(record)));
                 groups.add(letter, letter);
@@ -130,11 +127,11 @@ public final class DeadLetterReader {
     }
 
     private <T> DeadLetterLog<T> read(Function<DeadLetter, Optional<T>> keep) {
-        return DeadLetterLog.read(topic, channel, READ_TIMEOUT, live -> keep.apply(DeadLetter.of(channel, live)));
+        return DeadLetterLog.read(topic, channel, TopicScanner.READ_TIMEOUT, live -> keep.apply(DeadLetter.of(channel, live)));
     }
 
     public Optional<List<DeadLetter>> indexed() {
-        return index.flatMap(letters -> letters.current(READ_TIMEOUT));
+        return index.flatMap(letters -> letters.current(TopicScanner.READ_TIMEOUT));
     }
 
     private List<DeadLetter> scan(DeadLetterFilter filter) {

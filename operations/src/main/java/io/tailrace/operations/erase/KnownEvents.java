@@ -9,7 +9,6 @@ import io.tailrace.kafka.client.KafkaHeaders;
 import io.tailrace.kafka.read.TopicScanner;
 import io.tailrace.kafka.topic.PartitionHistory;
 import io.tailrace.kafka.topic.RecordedDestinations;
-import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
@@ -32,9 +31,6 @@ import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
  * the raw topic. So can a destination, which a subscription reads until it has reached the stream. Not thread-safe.
  */
 final class KnownEvents {
-
-    /** Longer than a writer's transaction may stay open. */
-    static final Duration READ_TIMEOUT = Duration.ofSeconds(75);
 
     private final TailraceConfig config;
     private final ErasureTarget target;
@@ -172,7 +168,7 @@ final class KnownEvents {
             Consumer<Headers> reader) {
         Map<TopicPartition, Long> from = new HashMap<>(scanner.beginningOffsets(ends.keySet()));
         from.replaceAll((partition, first) -> Math.max(first, starts.getOrDefault(partition, 0L)));
-        scanner.read(from, ends, READ_TIMEOUT, record -> {
+        scanner.read(from, ends, TopicScanner.READ_TIMEOUT, record -> {
             reader.accept(KafkaHeaders.fromKafka(record.headers()));
             progress.add(1);
         });

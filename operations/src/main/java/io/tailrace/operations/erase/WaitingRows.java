@@ -6,6 +6,7 @@ import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.kafka.read.CompactedTopicReader;
+import io.tailrace.kafka.read.TopicScanner;
 import io.tailrace.kafka.store.LaneKey;
 import io.tailrace.kafka.store.RowState;
 import io.tailrace.kafka.store.StoredRow;
@@ -52,7 +53,7 @@ record WaitingRows(List<Lane> lanes) {
                 Integer.MAX_VALUE);
         try {
             new CompactedTopicReader(config.kafka(), StoredRowPrefix.changelog(config.namespace()))
-                    .scan(partition -> true, KnownEvents.READ_TIMEOUT, record -> {
+                    .scan(partition -> true, TopicScanner.READ_TIMEOUT, record -> {
                         view.apply(record);
                         progress.add(1);
                     });

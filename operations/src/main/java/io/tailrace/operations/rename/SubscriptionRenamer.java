@@ -10,6 +10,7 @@ import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.kafka.client.KafkaClients;
 import io.tailrace.kafka.offsets.SubscriptionRecords;
 import io.tailrace.kafka.read.CompactedTopicReader;
+import io.tailrace.kafka.read.TopicScanner;
 import io.tailrace.kafka.store.StoredRow;
 import io.tailrace.kafka.store.StoredRowPrefix;
 import io.tailrace.kafka.subscription.Enrollments;
@@ -29,7 +30,6 @@ import io.tailrace.postgres.Commits;
 import io.tailrace.postgres.SubscriptionStartTable;
 import java.sql.SQLException;
 import java.time.Clock;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -55,9 +55,6 @@ public final class SubscriptionRenamer {
     private static final String PREFIX = OperationsKey.RENAMED.prefix();
     private static final String DONE = Renames.DONE;
     private static final long PROGRESS_ROWS = 100_000;
-
-    /** Longer than a transaction of the router may stay open. */
-    private static final Duration READ_TIMEOUT = Duration.ofSeconds(75);
 
     /**
      * What the new name has taken over.
@@ -216,7 +213,7 @@ public final class SubscriptionRenamer {
                 Integer.MAX_VALUE);
         try {
             new CompactedTopicReader(config.kafka(), StoredRowPrefix.changelog(config.namespace()))
-                    .scan(partition -> true, READ_TIMEOUT, lanes::apply);
+                    .scan(partition -> true, TopicScanner.READ_TIMEOUT, lanes::apply);
         } catch (UnknownTopicOrPartitionException noRouterHasRun) {
             return;
         }

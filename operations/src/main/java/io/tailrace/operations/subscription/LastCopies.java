@@ -14,7 +14,6 @@ import io.tailrace.kafka.store.StoredRowPrefix;
 import io.tailrace.operations.StoredValues;
 import io.tailrace.operations.deadletter.DeadLetterReader;
 import io.tailrace.operations.lanes.LaneView;
-import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -32,9 +31,6 @@ import org.jspecify.annotations.Nullable;
  * one instance for one pass. Not thread-safe.
  */
 public final class LastCopies {
-
-    /** Longer than a transaction of the router may stay open. */
-    private static final Duration READ_TIMEOUT = Duration.ofSeconds(75);
 
     private final TailraceConfig config;
     private final String subscription;
@@ -108,7 +104,7 @@ public final class LastCopies {
                         .filter(counts)
                         .flatMap(row -> row.record().headers().text(HeaderName.CE_ID)),
                 Integer.MAX_VALUE);
-        new CompactedTopicReader(config.kafka(), changelog).scan(partition -> true, READ_TIMEOUT, lanes::apply);
+        new CompactedTopicReader(config.kafka(), changelog).scan(partition -> true, TopicScanner.READ_TIMEOUT, lanes::apply);
         lanes.lanes().values().forEach(lane -> lane.values().forEach(id -> id.ifPresent(ids::add)));
     }
 
@@ -120,7 +116,7 @@ public final class LastCopies {
                 scanner.read(
                         reader.only(partitions::contains).including(partitions).finishedUpTo(),
                         AdminCalls.listOffsets(admin, partitions, OffsetSpec.latest()),
-                        READ_TIMEOUT,
+                        TopicScanner.READ_TIMEOUT,
                         record -> KafkaHeaders.fromKafka(record.headers())
                                 .text(HeaderName.CE_ID)
                                 .ifPresent(ids::add));

@@ -68,9 +68,6 @@ final class UndeliveredEventIds {
 
     private static final Logger LOG = LoggerFactory.getLogger(UndeliveredEventIds.class);
 
-    /** Longer than a writer's transaction may stay open. */
-    private static final Duration READ_TIMEOUT = Duration.ofSeconds(75);
-
     /** Leaves three quarters of the heap to the handlers. A dead letter or waiting row takes up to 400 bytes. */
     private static final int MAX_EVENTS =
             (int) Math.min(Integer.MAX_VALUE, Runtime.getRuntime().maxMemory() / 4 / 400);
@@ -131,7 +128,7 @@ final class UndeliveredEventIds {
     Set<UUID> withNewLetters() {
         letterTopics
                 .values()
-                .forEach(topic -> topic.catchUp(READ_TIMEOUT, () -> {}, record -> {
+                .forEach(topic -> topic.catchUp(TopicScanner.READ_TIMEOUT, () -> {}, record -> {
                     if (record.key() != null && record.value() != null) {
                         add(DeadLetterIds.rowId(Bytes.of(record.key()).utf8()));
                     }
@@ -143,7 +140,7 @@ final class UndeliveredEventIds {
         TopicFollower topic =
                 new TopicFollower(config.kafka(), config.topicNames().deadLetters(channel), clock);
         DeadLetterLog<Boolean> letters = new DeadLetterLog<>(channel, any -> Optional.of(true));
-        topic.catchUp(READ_TIMEOUT, () -> {}, record -> {
+        topic.catchUp(TopicScanner.READ_TIMEOUT, () -> {}, record -> {
             letters.add(record);
             if (ids.size() + letters.size() > MAX_EVENTS) {
                 throw tooMany("Replay or discard the dead letters of " + channel);
@@ -178,7 +175,7 @@ final class UndeliveredEventIds {
                             .text(HeaderName.CE_ID),
                     MAX_EVENTS - ids.size());
             new CompactedTopicReader(config.kafka(), changelog)
-                    .scan(each -> each == partition.partition(), READ_TIMEOUT, record -> {
+                    .scan(each -> each == partition.partition(), TopicScanner.READ_TIMEOUT, record -> {
                         if (!lanes.apply(record)) {
                             throw tooMany("Free the events that wait in the router, which 'tailrace status' shows");
                         }
@@ -242,7 +239,7 @@ final class UndeliveredEventIds {
         Predicate<TopicPartition> isTurnOver =
                 any -> hasRead.get() && turn.end().isExpired();
         ScanResult result = turn.scanner()
-                .scan(range.from(), range.ends(), ScanLimit.idle(READ_TIMEOUT), isTurnOver, record -> {
+                .scan(range.from(), range.ends(), ScanLimit.idle(TopicScanner.READ_TIMEOUT), isTurnOver, record -> {
                     hasRead.set(true);
                     Headers headers = KafkaHeaders.fromKafka(record.headers());
                     if (mayBePurged(headers, old) && range.isWanted().test(record)) {

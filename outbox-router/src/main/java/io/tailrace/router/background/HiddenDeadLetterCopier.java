@@ -7,6 +7,7 @@ import io.tailrace.kafka.deadletter.DeadLetterIds;
 import io.tailrace.kafka.deadletter.DeadLetterLog;
 import io.tailrace.kafka.read.CompactedTopicReader;
 import io.tailrace.kafka.read.CompactedTopicReader.LatestRecord;
+import io.tailrace.kafka.read.TopicScanner;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -27,9 +28,6 @@ import org.apache.kafka.common.KafkaException;
  * removed. Not thread-safe.
  */
 public final class HiddenDeadLetterCopier {
-
-    /** Longer than a writer's transaction may stay open. */
-    private static final Duration SCAN_TIMEOUT = Duration.ofSeconds(75);
 
     private static final int BATCH_BYTES = 8 << 20;
 
@@ -133,7 +131,7 @@ public final class HiddenDeadLetterCopier {
     }
 
     private void scan(Consumer<ConsumerRecord<byte[], byte[]>> reader) {
-        new CompactedTopicReader(config.kafka(), topic).scan(each -> each == partition, SCAN_TIMEOUT, reader);
+        new CompactedTopicReader(config.kafka(), topic).scan(each -> each == partition, TopicScanner.READ_TIMEOUT, reader);
     }
 
     private String id(LatestRecord letter) {

@@ -8,7 +8,7 @@ import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Reason;
 import io.tailrace.kafka.client.KafkaHeaders;
 import io.tailrace.kafka.read.CompactedTopicReader;
-import java.time.Duration;
+import io.tailrace.kafka.read.TopicScanner;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -26,9 +26,6 @@ public final class DiscardLog {
     /** The detail of letters that went with their subscription. One that is added again under that name starts anew. */
     public static final String FORGOTTEN = "subscription forgotten";
 
-    /** Longer than another writer's transaction may stay open. */
-    private static final Duration READ_TIMEOUT = Duration.ofSeconds(75);
-
     private final String channel;
     private final Set<String> letterIds = new HashSet<>();
     private final Set<String> rowIds = new HashSet<>();
@@ -40,7 +37,7 @@ public final class DiscardLog {
     public static DiscardLog read(TailraceConfig config, String channel) {
         DiscardLog log = new DiscardLog(channel);
         new CompactedTopicReader(config.kafka(), config.topicNames().operations())
-                .scan(partition -> true, READ_TIMEOUT, log::add);
+                .scan(partition -> true, TopicScanner.READ_TIMEOUT, log::add);
         return log;
     }
 

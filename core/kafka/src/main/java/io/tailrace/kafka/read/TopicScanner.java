@@ -33,6 +33,9 @@ import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
  */
 public final class TopicScanner implements AutoCloseable {
 
+    /** The usual limit of a wait for progress. It is longer than a writer's transaction may stay open. */
+    public static final Duration READ_TIMEOUT = Duration.ofSeconds(75);
+
     private static final Duration POLL_TIMEOUT = Duration.ofMillis(200);
 
     /** G1 treats a buffer of 512 KiB as humongous, and then marks the whole heap if that is well filled. */

@@ -9,7 +9,7 @@ import io.tailrace.kafka.deadletter.DeadLetterIds;
 import io.tailrace.kafka.deadletter.DeadLetterLog;
 import io.tailrace.kafka.deadletter.DiscardLog;
 import io.tailrace.kafka.read.CompactedTopicReader;
-import java.time.Duration;
+import io.tailrace.kafka.read.TopicScanner;
 import java.util.Optional;
 import java.util.Set;
 
@@ -21,9 +21,6 @@ import java.util.Set;
  */
 public record RefusedEvents(Set<String> deadLetterIds, DiscardLog discarded) {
 
-    /** Longer than a transaction of the router may stay open. */
-    static final Duration READ_TIMEOUT = Duration.ofSeconds(75);
-
     public static RefusedEvents read(TailraceConfig config) {
         // The dead letters come first, so that one that is discarded meanwhile is found in either.
         CompactedTopicReader letters =
@@ -31,7 +28,7 @@ public record RefusedEvents(Set<String> deadLetterIds, DiscardLog discarded) {
         Set<String> dead = Set.copyOf(DeadLetterLog.read(
                         letters,
                         Topics.EVENTS,
-                        READ_TIMEOUT,
+                        TopicScanner.READ_TIMEOUT,
                         letter -> Optional.of(DeadLetterIds.of(
                                 Topics.EVENTS, DeadLetterIds.rowId(letter.key().utf8()), letter.headers())))
                 .live((id, key) -> id));

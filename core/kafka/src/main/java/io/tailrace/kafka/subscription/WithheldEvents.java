@@ -1,7 +1,5 @@
 package io.tailrace.kafka.subscription;
 
-import static io.tailrace.kafka.subscription.RefusedEvents.READ_TIMEOUT;
-
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
@@ -94,7 +92,7 @@ public final class WithheldEvents {
     /** A row can move between lanes, so each lane has its own entries until the changelog is read. */
     private void readLanes(String changelog) {
         Map<LaneKey, Set<Waiting>> lanes = new HashMap<>();
-        new CompactedTopicReader(config.kafka(), changelog).scan(_ -> true, READ_TIMEOUT, record -> {
+        new CompactedTopicReader(config.kafka(), changelog).scan(_ -> true, TopicScanner.READ_TIMEOUT, record -> {
             if (record.key() == null) {
                 return;
             }
@@ -137,7 +135,7 @@ public final class WithheldEvents {
             }
             Map<TopicPartition, Long> from =
                     router.only(inputs::contains).including(inputs).finishedUpTo();
-            scanner.read(from, AdminCalls.listOffsets(admin, inputs, OffsetSpec.latest()), READ_TIMEOUT, record -> {
+            scanner.read(from, AdminCalls.listOffsets(admin, inputs, OffsetSpec.latest()), TopicScanner.READ_TIMEOUT, record -> {
                 Headers headers = KafkaHeaders.fromKafka(record.headers());
                 if (headers.kind().equals(Optional.of(RecordKind.REPLAY))) {
                     replayed.add(letterId(headers));

@@ -150,7 +150,7 @@ final class ReplayEvidence {
         if (hasUnreadReplay()) {
             return row -> Finding.WAITING;
         }
-        changelog.catchUp(ReplayStore.READ_TIMEOUT, waiting::clear, waiting::apply);
+        changelog.catchUp(TopicScanner.READ_TIMEOUT, waiting::clear, waiting::apply);
         Map<Long, Set<LaneKey>> lanesByPlace = lanesByPlace();
         return row -> {
             boolean isWaiting = lanesByPlace.getOrDefault(row.place(), Set.of()).stream()

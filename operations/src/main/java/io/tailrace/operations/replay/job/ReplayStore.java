@@ -7,6 +7,7 @@ import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.kafka.client.ClientSettings;
 import io.tailrace.kafka.client.KafkaClients;
 import io.tailrace.kafka.read.TopicFollower;
+import io.tailrace.kafka.read.TopicScanner;
 import io.tailrace.kafka.store.ByteReader;
 import io.tailrace.operations.StoredValues;
 import java.time.Clock;
@@ -28,9 +29,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class ReplayStore {
 
-    /** Longer than a writer's transaction may stay open. */
-    static final Duration READ_TIMEOUT = Duration.ofSeconds(75);
-
     private static final int TRANSACTION_TIMEOUT_MS = 60_000;
     private static final String JOB = OperationsKey.REPLAY.prefix("job");
     private static final String STEP = OperationsKey.REPLAY.prefix("step");
@@ -48,7 +46,7 @@ final class ReplayStore {
 
     /** Reads the committed jobs, newest first. */
     synchronized List<ReplayJob> jobs() {
-        follower.catchUp(READ_TIMEOUT, values::clear, record -> {
+        follower.catchUp(TopicScanner.READ_TIMEOUT, values::clear, record -> {
             String key = record.key() == null ? "" : Bytes.of(record.key()).utf8();
             if (key.startsWith(JOB) || key.startsWith(STEP)) {
                 values.compute(key, (any, before) -> record.value());

@@ -9,6 +9,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.tailrace.contract.config.KafkaConfig;
 import io.tailrace.kafka.client.AdminCalls;
+import io.tailrace.kafka.read.TopicScanner;
 import io.tailrace.operations.DeadLetterFixture;
 import io.tailrace.operations.SyncProducer;
 import io.tailrace.operations.TableFixture;
@@ -263,7 +264,7 @@ class ReplayJobsTest {
         try (Admin kafka = stack.admin()) {
             assertThat(AdminCalls.await(kafka.describeTransactions(List.of(id)).description(id))
                             .transactionTimeoutMs())
-                    .isLessThan(ReplayStore.READ_TIMEOUT.toMillis());
+                    .isLessThan(TopicScanner.READ_TIMEOUT.toMillis());
         }
     }
 
