@@ -1,6 +1,7 @@
 package io.tailrace.operations.deadletter;
 
 import io.tailrace.operations.deadletter.DeadLetterGroups.Cause;
+import io.tailrace.operations.deadletter.DeadLetterGroups.Group;
 import java.time.Instant;
 import java.util.AbstractList;
 import java.util.HashMap;
@@ -21,26 +22,6 @@ public final class DeadLetterCatalog extends AbstractList<DeadLetter> implements
     public static final DeadLetterCatalog EMPTY = new DeadLetterCatalog(List.of(), List.of());
 
     private static final int MAX_RESULTS = 16;
-
-    /**
-     * The dead letters that share a name, reason and {@link ErrorPattern}, represented by the latest.
-     *
-     * @param first the earliest {@link DeadLetter#lastFailure}
-     * @param last the latest one
-     * @param tenants largest first; the letters without a tenant are only in {@code count}
-     */
-    public record Group(DeadLetter latest, int count, Instant first, Instant last, List<TenantCount> tenants) {
-
-        private static final int LARGEST_TENANTS = 3;
-
-        /** Returns as many tenants as a list of groups has room for. */
-        public List<TenantCount> largestTenants() {
-            return tenants.subList(0, Math.min(LARGEST_TENANTS, tenants.size()));
-        }
-    }
-
-    /** How many dead letters of a group belong to one tenant. */
-    public record TenantCount(String tenant, int count) {}
 
     private final List<DeadLetter> origin;
     private final List<Entry> entries;

@@ -1,7 +1,5 @@
 package io.tailrace.operations.deadletter;
 
-import io.tailrace.operations.deadletter.DeadLetterCatalog.Group;
-import io.tailrace.operations.deadletter.DeadLetterCatalog.TenantCount;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -10,11 +8,33 @@ import java.util.List;
 import java.util.Map;
 
 /** Counts dead letters by cause, and keeps only the latest one of each cause. Not thread-safe. */
-final class DeadLetterGroups {
+public final class DeadLetterGroups {
+
+    /**
+     * The dead letters that share a name, reason and {@link ErrorPattern}, represented by the latest.
+     *
+     * @param first the earliest {@link DeadLetter#lastFailure}
+     * @param last the latest one
+     * @param tenants largest first; the letters without a tenant are only in {@code count}
+     */
+    public record Group(DeadLetter latest, int count, Instant first, Instant last, List<TenantCount> tenants) {
+
+        private static final int LARGEST_TENANTS = 3;
+
+        /** Returns as many tenants as a list of groups has room for. */
+        public List<TenantCount> largestTenants() {
+            return tenants.subList(0, Math.min(LARGEST_TENANTS, tenants.size()));
+        }
+    }
+
+    /** How many dead letters of a group belong to one tenant. */
+    public record TenantCount(String tenant, int count) {}
 
     record Cause(String name, String reason, String errorId) {}
 
     private final Map<Cause, Tally> tallies = new LinkedHashMap<>();
+
+    DeadLetterGroups() {}
 
     /** @param fields those of the letter, which the caller may have parsed in advance */
     void add(DeadLetter letter, LetterFields fields) {

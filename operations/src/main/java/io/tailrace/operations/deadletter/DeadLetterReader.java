@@ -7,7 +7,7 @@ import io.tailrace.kafka.read.CompactedTopicReader;
 import io.tailrace.kafka.read.CompactedTopicReader.LatestRecord;
 import io.tailrace.kafka.read.RecordFetcher;
 import io.tailrace.kafka.read.TopicScanner;
-import io.tailrace.operations.deadletter.DeadLetterCatalog.Group;
+import io.tailrace.operations.deadletter.DeadLetterGroups.Group;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.HashSet;

@@ -13,7 +13,7 @@ import java.util.TreeMap;
  * @param recent how many of them were written in the last hour
  * @param isComplete if false, the channel may have older dead letters, and each count is a lower bound
  */
-public record DeadLetterSummary(List<DeadLetterCatalog.Group> groups, long recent, boolean isComplete) {
+public record DeadLetterSummary(List<DeadLetterGroups.Group> groups, long recent, boolean isComplete) {
 
     public static final DeadLetterSummary NONE = new DeadLetterSummary(List.of(), 0, true);
 
@@ -30,7 +30,7 @@ public record DeadLetterSummary(List<DeadLetterCatalog.Group> groups, long recen
     }
 
     public long count() {
-        return groups.stream().mapToLong(DeadLetterCatalog.Group::count).sum();
+        return groups.stream().mapToLong(DeadLetterGroups.Group::count).sum();
     }
 
     public Map<String, Long> byReason() {

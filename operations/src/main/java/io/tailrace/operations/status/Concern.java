@@ -2,7 +2,7 @@ package io.tailrace.operations.status;
 
 import io.tailrace.contract.SafeText;
 import io.tailrace.contract.config.SourceConfig;
-import io.tailrace.operations.deadletter.DeadLetterCatalog;
+import io.tailrace.operations.deadletter.DeadLetterGroups;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -117,7 +117,7 @@ public record Concern(Kind kind, Line title, List<Line> details, String remedy, 
 
         record DeadLetters(String channel) implements Target {}
 
-        record Cause(DeadLetterCatalog.Group group) implements Target {}
+        record Cause(DeadLetterGroups.Group group) implements Target {}
     }
 
     /** A line of text, whose subject names the target. */

@@ -7,7 +7,7 @@ import io.tailrace.contract.record.Reason;
 import io.tailrace.kafka.store.LaneKey;
 import io.tailrace.operations.ShellText;
 import io.tailrace.operations.deadletter.DeadLetter;
-import io.tailrace.operations.deadletter.DeadLetterCatalog.Group;
+import io.tailrace.operations.deadletter.DeadLetterGroups.Group;
 import io.tailrace.operations.deadletter.DeadLetterSummary;
 import io.tailrace.operations.deadletter.Remedy;
 import io.tailrace.operations.deadletter.RootCause;

@@ -61,7 +61,7 @@ class RootCauseTest {
                 .map(answer -> ErrorDetails.of("Failure", "hooks.example returned HTTP " + answer)));
 
         assertThat(catalog.groups(DeadLetterFilter.ALL))
-                .map(DeadLetterCatalog.Group::count)
+                .map(DeadLetterGroups.Group::count)
                 .containsExactly(2, 2, 1, 1, 1);
         assertThat(catalog.list(DeadLetterFilter.ALL.withError(
                         Optional.of(catalog.get(0).errorId()))))

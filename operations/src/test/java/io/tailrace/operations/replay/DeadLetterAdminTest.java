@@ -14,8 +14,9 @@ import io.tailrace.kafka.client.ClientSettings;
 import io.tailrace.operations.DeadLetterFixture;
 import io.tailrace.operations.deadletter.DeadLetter;
 import io.tailrace.operations.deadletter.DeadLetterCatalog;
-import io.tailrace.operations.deadletter.DeadLetterCatalog.Group;
 import io.tailrace.operations.deadletter.DeadLetterFilter;
+import io.tailrace.operations.deadletter.DeadLetterGroups;
+import io.tailrace.operations.deadletter.DeadLetterGroups.Group;
 import io.tailrace.operations.replay.Replay.ActionReport;
 import io.tailrace.operations.replay.Replay.Completion;
 import io.tailrace.operations.replay.Replay.OperatorRequest;
@@ -115,9 +116,9 @@ class DeadLetterAdminTest {
         dlq.addMalformed(Topics.EVENTS, "unreadable", "capture");
         DeadLetterAdmin small = new DeadLetterAdmin(config, 3_000);
 
-        List<DeadLetterCatalog.Group> groups = small.groups(Topics.EVENTS, DeadLetterFilter.ALL);
+        List<DeadLetterGroups.Group> groups = small.groups(Topics.EVENTS, DeadLetterFilter.ALL);
 
-        assertThat(groups).extracting(DeadLetterCatalog.Group::count).containsExactly(10, 1);
+        assertThat(groups).extracting(DeadLetterGroups.Group::count).containsExactly(10, 1);
         assertThat(small.groups(Topics.EVENTS, DeadLetterFilter.ALL).get(0).latest())
                 .isEqualTo(groups.get(0).latest())
                 .isNotSameAs(groups.get(0).latest());

@@ -7,7 +7,7 @@ import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.header.Received;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.operations.deadletter.DeadLetter;
-import io.tailrace.operations.deadletter.DeadLetterCatalog.Group;
+import io.tailrace.operations.deadletter.DeadLetterGroups.Group;
 import io.tailrace.operations.deadletter.DeadLetterSummary;
 import java.time.Instant;
 import java.util.List;

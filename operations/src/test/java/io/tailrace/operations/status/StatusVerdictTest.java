@@ -14,7 +14,7 @@ import io.tailrace.kafka.history.RowWatch;
 import io.tailrace.operations.DeadLetterFixture;
 import io.tailrace.operations.RowState;
 import io.tailrace.operations.deadletter.DeadLetter;
-import io.tailrace.operations.deadletter.DeadLetterCatalog;
+import io.tailrace.operations.deadletter.DeadLetterGroups;
 import io.tailrace.operations.deadletter.DeadLetterSummary;
 import io.tailrace.operations.progress.BacklogFront;
 import io.tailrace.operations.schedule.ScheduleInfo;
@@ -216,7 +216,7 @@ class StatusVerdictTest {
     private static DeadLetterSummary deadLetters(int count, int recent, boolean isComplete) {
         var letter = new DeadLetter(Topics.COMMANDS, "id", Headers.builder().build(), Bytes.utf8(""), 0, 0, 0, "id", 0);
         return new DeadLetterSummary(
-                List.of(new DeadLetterCatalog.Group(letter, count, NOW, NOW, List.of())), recent, isComplete);
+                List.of(new DeadLetterGroups.Group(letter, count, NOW, NOW, List.of())), recent, isComplete);
     }
 
     private static PauseAdmin.Pause pause(String name, PauseKind kind, int rows) {

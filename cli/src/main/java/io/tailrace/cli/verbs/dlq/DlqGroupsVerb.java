@@ -8,8 +8,8 @@ import io.tailrace.cli.output.Table;
 import io.tailrace.cli.output.ValueText;
 import io.tailrace.cli.verbs.Verb;
 import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.operations.deadletter.DeadLetterCatalog;
 import io.tailrace.operations.deadletter.DeadLetterFilter;
+import io.tailrace.operations.deadletter.DeadLetterGroups;
 import io.tailrace.operations.replay.DeadLetterAdmin;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -30,12 +30,12 @@ import picocli.CommandLine.Mixin;
         footer = {"  tailrace dlq groups --since 2h", "  tailrace dlq groups --tenant north"})
 final class DlqGroupsVerb extends Verb.WithOutput {
 
-    private static final Table<DeadLetterCatalog.Group> TABLE = new Table<DeadLetterCatalog.Group>()
-            .whole("rows", DeadLetterCatalog.Group::count)
+    private static final Table<DeadLetterGroups.Group> TABLE = new Table<DeadLetterGroups.Group>()
+            .whole("rows", DeadLetterGroups.Group::count)
             .name("channel", group -> group.latest().channel())
             .name("name", group -> group.latest().name())
             .whole("error id", group -> group.latest().errorId())
-            .whole("last failure", DeadLetterCatalog.Group::last)
+            .whole("last failure", DeadLetterGroups.Group::last)
             .name("tenants", DlqGroupsVerb::largestTenants)
             .optional()
             .whole("reason", group -> group.latest().reason())
@@ -60,15 +60,15 @@ final class DlqGroupsVerb extends Verb.WithOutput {
         DeadLetterFilter selected = requested.withSources(config.sourceFilter(loadedConfig));
         DeadLetterAdmin deadLetters = new DeadLetterAdmin(loadedConfig);
         DlqChannels channels = new DlqChannels(selection.channels(loadedConfig), deadLetters, err());
-        List<DeadLetterCatalog.Group> groups = new ArrayList<>();
+        List<DeadLetterGroups.Group> groups = new ArrayList<>();
         channels.forEach(channel -> groups.addAll(deadLetters.groups(channel, selected)));
         if (!output.isJson()) {
-            groups.sort(Comparator.comparingInt(DeadLetterCatalog.Group::count).reversed());
+            groups.sort(Comparator.comparingInt(DeadLetterGroups.Group::count).reversed());
         }
         output.printList(groups, DlqGroupsVerb::row, TABLE, channels.ifAllRead("no dead letters"));
         if (groups.size() > 1 && output.isFitted()) {
             int letters =
-                    groups.stream().mapToInt(DeadLetterCatalog.Group::count).sum();
+                    groups.stream().mapToInt(DeadLetterGroups.Group::count).sum();
             output.printSummary("%s dead letters in %s groups."
                     .formatted(ValueText.number(letters), ValueText.number(groups.size())));
         }
@@ -76,14 +76,14 @@ final class DlqGroupsVerb extends Verb.WithOutput {
     }
 
     /** Returns a text such as "north 20, south 3, east 1, and 2 more". */
-    private static String largestTenants(DeadLetterCatalog.Group group) {
+    private static String largestTenants(DeadLetterGroups.Group group) {
         int more = group.tenants().size() - group.largestTenants().size();
         return group.largestTenants().stream()
                 .map(each -> each.tenant() + " " + each.count())
                 .collect(Collectors.joining(", ", "", more == 0 ? "" : ", and " + more + " more"));
     }
 
-    private static OutputRow row(DeadLetterCatalog.Group group) {
+    private static OutputRow row(DeadLetterGroups.Group group) {
         return new OutputRow()
                 .with("of", group.latest().channel())
                 .with("count", group.count())

@@ -19,7 +19,7 @@ import io.tailrace.console.web.Routes;
 import io.tailrace.console.web.TimeFields;
 import io.tailrace.console.web.Ui;
 import io.tailrace.console.web.Visit;
-import io.tailrace.operations.deadletter.DeadLetterCatalog.Group;
+import io.tailrace.operations.deadletter.DeadLetterGroups.Group;
 import j2html.tags.DomContent;
 import java.time.Duration;
 import java.util.HashMap;

@@ -7,7 +7,7 @@ import io.tailrace.contract.name.Topics;
 import io.tailrace.operations.RowState;
 import io.tailrace.operations.deadletter.DeadLetter;
 import io.tailrace.operations.deadletter.DeadLetterCatalog;
-import io.tailrace.operations.deadletter.DeadLetterCatalog.Group;
+import io.tailrace.operations.deadletter.DeadLetterGroups.Group;
 import io.tailrace.operations.trace.WaitingKey;
 import java.util.HashMap;
 import java.util.HashSet;
