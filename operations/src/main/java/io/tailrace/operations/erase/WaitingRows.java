@@ -6,6 +6,7 @@ import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.kafka.read.CompactedTopicReader;
+import io.tailrace.kafka.read.LaneView;
 import io.tailrace.kafka.read.TopicScanner;
 import io.tailrace.kafka.store.LaneKey;
 import io.tailrace.kafka.store.RowState;
@@ -14,7 +15,6 @@ import io.tailrace.kafka.store.StoredRowPrefix;
 import io.tailrace.operations.ShellText;
 import io.tailrace.operations.StoredValues;
 import io.tailrace.operations.deadletter.DeadLetter;
-import io.tailrace.operations.lanes.LaneView;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -48,6 +48,7 @@ record WaitingRows(List<Lane> lanes) {
     static WaitingRows read(TailraceConfig config, ErasureTarget target, Set<String> sources, Progress progress) {
         progress.begin("reading the router's lanes");
         LaneView<Waiting> view = new LaneView<>(
+                StoredValues::changelogKey,
                 (lane, place) -> sources.isEmpty() || sources.contains(lane.source()),
                 record -> decode(record, target),
                 Integer.MAX_VALUE);

@@ -3,6 +3,7 @@ package io.tailrace.operations.lanes;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.Place;
+import io.tailrace.kafka.read.LaneView;
 import io.tailrace.kafka.read.ScanLimit;
 import io.tailrace.kafka.read.TopicScanner;
 import io.tailrace.kafka.store.LaneKey;
@@ -179,7 +180,7 @@ public final class LaneIndex {
     }
 
     /** A row in the layout of a newer router counts as waiting. */
-    static boolean stopsKey(ConsumerRecord<byte[], byte[]> record) {
+    public static boolean stopsKey(ConsumerRecord<byte[], byte[]> record) {
         try {
             return StoredValues.changelogValue(record, StoredRowPrefix::read).state() == RowState.STOPPED;
         } catch (OperationFailedException _) {

@@ -10,6 +10,7 @@ import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.kafka.client.KafkaClients;
 import io.tailrace.kafka.offsets.SubscriptionRecords;
 import io.tailrace.kafka.read.CompactedTopicReader;
+import io.tailrace.kafka.read.LaneView;
 import io.tailrace.kafka.read.TopicScanner;
 import io.tailrace.kafka.store.StoredRow;
 import io.tailrace.kafka.store.StoredRowPrefix;
@@ -21,7 +22,6 @@ import io.tailrace.kafka.topic.TopicDefaults;
 import io.tailrace.kafka.topic.TopicProvisioner;
 import io.tailrace.operations.OperatorDatabase;
 import io.tailrace.operations.StoredValues;
-import io.tailrace.operations.lanes.LaneView;
 import io.tailrace.operations.reconcile.Reconciliation;
 import io.tailrace.operations.rename.SubscriptionRows.Open;
 import io.tailrace.operations.replay.Replay;
@@ -204,6 +204,7 @@ public final class SubscriptionRenamer {
     /** Only inbox rows are handed over, and the offsets are past the events that wait in the router. */
     private void requireRowsOfWaitingEvents() {
         LaneView<Optional<UUID>> lanes = new LaneView<>(
+                StoredValues::changelogKey,
                 (lane, place) -> lane.channel().equals(from),
                 record -> StoredValues.changelogValue(record, StoredRow::read)
                         .record()

@@ -7,13 +7,13 @@ import io.tailrace.kafka.client.KafkaClients;
 import io.tailrace.kafka.client.KafkaHeaders;
 import io.tailrace.kafka.offsets.GroupProgress;
 import io.tailrace.kafka.read.CompactedTopicReader;
+import io.tailrace.kafka.read.LaneView;
 import io.tailrace.kafka.read.TopicScanner;
 import io.tailrace.kafka.store.RowState;
 import io.tailrace.kafka.store.StoredRow;
 import io.tailrace.kafka.store.StoredRowPrefix;
 import io.tailrace.operations.StoredValues;
 import io.tailrace.operations.deadletter.DeadLetterReader;
-import io.tailrace.operations.lanes.LaneView;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -99,6 +99,7 @@ public final class LastCopies {
 
     private void addWaiting(String changelog, Predicate<StoredRow> counts, Set<String> ids) {
         LaneView<Optional<String>> lanes = new LaneView<>(
+                StoredValues::changelogKey,
                 (lane, place) -> lane.channel().equals(subscription),
                 record -> Optional.of(StoredValues.changelogValue(record, StoredRow::read))
                         .filter(counts)

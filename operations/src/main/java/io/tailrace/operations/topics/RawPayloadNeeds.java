@@ -12,6 +12,7 @@ import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.kafka.client.KafkaHeaders;
 import io.tailrace.kafka.offsets.GroupProgress;
 import io.tailrace.kafka.read.CompactedTopicReader;
+import io.tailrace.kafka.read.LaneView;
 import io.tailrace.kafka.read.TopicScanner;
 import io.tailrace.kafka.store.RowState;
 import io.tailrace.kafka.store.StoredRow;
@@ -21,7 +22,6 @@ import io.tailrace.operations.StoredValues;
 import io.tailrace.operations.deadletter.DeadLetter;
 import io.tailrace.operations.deadletter.DeadLetterFilter;
 import io.tailrace.operations.deadletter.DeadLetterReader;
-import io.tailrace.operations.lanes.LaneView;
 import io.tailrace.postgres.Sql;
 import java.util.ArrayList;
 import java.util.List;
@@ -97,6 +97,7 @@ final class RawPayloadNeeds {
             return;
         }
         LaneView<Optional<Headers>> lanes = new LaneView<>(
+                StoredValues::changelogKey,
                 (lane, place) -> Topics.isSubscriptionName(lane.channel()),
                 record -> Optional.of(StoredValues.changelogValue(record, StoredRow::read))
                         .filter(row -> row.prefix().state() != RowState.STOPPED)

@@ -17,6 +17,7 @@ import io.tailrace.kafka.deadletter.DeadLetterLog;
 import io.tailrace.kafka.offsets.GroupProgress;
 import io.tailrace.kafka.offsets.OffsetCheckpoint;
 import io.tailrace.kafka.read.CompactedTopicReader;
+import io.tailrace.kafka.read.LaneView;
 import io.tailrace.kafka.read.ScanLimit;
 import io.tailrace.kafka.read.ScanResult;
 import io.tailrace.kafka.read.TopicFollower;
@@ -28,7 +29,6 @@ import io.tailrace.kafka.topic.RecordedSubscriptions;
 import io.tailrace.operations.OperationFailedException;
 import io.tailrace.operations.OperatorDatabase;
 import io.tailrace.operations.StoredValues;
-import io.tailrace.operations.lanes.LaneView;
 import io.tailrace.operations.progress.UnreadEvents;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -169,6 +169,7 @@ final class UndeliveredEventIds {
         // One partition at a time, to need less memory.
         for (TopicPartition partition : scanner.partitionsIfAny(changelog)) {
             LaneView<String> lanes = new LaneView<>(
+                    StoredValues::changelogKey,
                     (lane, place) -> lane.channel().equals(Topics.EVENTS),
                     record -> StoredValues.changelogValue(record, StoredRow::read)
                             .record()

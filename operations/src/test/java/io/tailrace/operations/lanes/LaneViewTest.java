@@ -4,12 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Place;
+import io.tailrace.kafka.read.LaneView;
+import io.tailrace.kafka.read.LaneView.Location;
 import io.tailrace.kafka.store.ByteWriter;
 import io.tailrace.kafka.store.LaneKey;
 import io.tailrace.kafka.store.RowState;
 import io.tailrace.kafka.store.StoredRowPrefix;
-import io.tailrace.operations.lanes.LaneView.Location;
+import io.tailrace.operations.StoredValues;
 import java.util.Map;
+import java.util.function.BiPredicate;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -21,7 +24,7 @@ class LaneViewTest {
 
     @Test
     void keepsTheSelectedRowsInOrderUntilTheyLeave() {
-        LaneView<Boolean> view = LaneView.of((lane, _) -> lane.equals(ORDER));
+        LaneView<Boolean> view = viewOf((lane, _) -> lane.equals(ORDER));
         view.apply(record(ORDER, at(9, 0), RowState.WAITING));
         view.apply(record(ORDER, at(3, 0), RowState.WAITING));
         view.apply(record(ORDER, at(3, 0), RowState.STOPPED));
@@ -38,7 +41,7 @@ class LaneViewTest {
 
     @Test
     void rowsOfTwoPartitionsWaitForOneDestinationAtTheSamePlace() {
-        LaneView<Boolean> view = LaneView.of((lane, place) -> true);
+        LaneView<Boolean> view = viewOf((lane, place) -> true);
         view.apply(record(DESTINATION, at(7, 0), RowState.WAITING));
         view.apply(record(DESTINATION, at(7, 1), RowState.WAITING));
         assertThat(view.lane(DESTINATION)).hasSize(2);
@@ -49,7 +52,8 @@ class LaneViewTest {
 
     @Test
     void fullViewLeavesOutNewRowsOnly() {
-        LaneView<Integer> view = new LaneView<>((lane, place) -> true, ConsumerRecord::partition, 1);
+        LaneView<Integer> view =
+                new LaneView<>(StoredValues::changelogKey, (lane, place) -> true, ConsumerRecord::partition, 1);
         assertThat(view.apply(record(ORDER, at(1, 0), RowState.WAITING))).isTrue();
         assertThat(view.apply(record(ORDER, at(2, 0), RowState.WAITING))).isFalse();
         assertThat(view.apply(record(ORDER, at(1, 0), RowState.STOPPED))).isTrue();
@@ -58,8 +62,12 @@ class LaneViewTest {
         assertThat(view.lane(ORDER)).containsOnlyKeys(at(3, 0));
     }
 
+    private static LaneView<Boolean> viewOf(BiPredicate<LaneKey, Place> filter) {
+        return new LaneView<>(StoredValues::changelogKey, filter, LaneIndex::stopsKey, Integer.MAX_VALUE);
+    }
+
     private static Location at(long offset, int partition) {
-        return new Location(new Place(1, offset), partition);
+        return new Location(new Place(1, offset).packed(), partition);
     }
 
     /** @param state null for a tombstone */

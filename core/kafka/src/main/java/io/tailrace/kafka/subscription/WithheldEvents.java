@@ -13,9 +13,9 @@ import io.tailrace.kafka.client.KafkaHeaders;
 import io.tailrace.kafka.deadletter.DeadLetterIds;
 import io.tailrace.kafka.offsets.GroupProgress;
 import io.tailrace.kafka.read.CompactedTopicReader;
+import io.tailrace.kafka.read.LaneView;
 import io.tailrace.kafka.read.TopicScanner;
 import io.tailrace.kafka.store.ByteReader;
-import io.tailrace.kafka.store.LaneKey;
 import io.tailrace.kafka.store.StoredRowPrefix;
 import io.tailrace.kafka.topic.KeyPartitions;
 import io.tailrace.kafka.topic.PartitionHistory;
@@ -27,6 +27,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.stream.LongStream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.OffsetSpec;
@@ -40,9 +41,6 @@ import org.jspecify.annotations.Nullable;
  * the subscriptions through their stream. Immutable once it is read.
  */
 public final class WithheldEvents {
-
-    /** @param partition of the changelog, which is also that of the raw topic unless growth has moved the row */
-    private record Waiting(long place, int partition) {}
 
     private final TailraceConfig config;
     private final int partitions;
@@ -91,24 +89,19 @@ public final class WithheldEvents {
 
     /** A row can move between lanes, so each lane has its own entries until the changelog is read. */
     private void readLanes(String changelog) {
-        Map<LaneKey, Set<Waiting>> lanes = new HashMap<>();
-        new CompactedTopicReader(config.kafka(), changelog).scan(_ -> true, TopicScanner.READ_TIMEOUT, record -> {
-            if (record.key() == null) {
-                return;
-            }
-            LaneKey lane = LaneKey.read(keyOf(record));
-            Waiting row = new Waiting(LaneKey.placeOf(keyOf(record)).packed(), record.partition());
-            if (record.value() == null) {
-                lanes.computeIfPresent(lane, (_, rows) -> rows.remove(row) && rows.isEmpty() ? null : rows);
-            } else if (lane.channel().equals(Topics.EVENTS) && lane.source().equals(config.ceSource())) {
-                lanes.computeIfAbsent(lane, _ -> HashSet.newHashSet(1)).add(row);
-            }
-        });
+        LaneView<Boolean> view = new LaneView<>(
+                WithheldEvents::readKey,
+                (lane, _) ->
+                        lane.channel().equals(Topics.EVENTS) && lane.source().equals(config.ceSource()),
+                _ -> true,
+                Integer.MAX_VALUE);
+        new CompactedTopicReader(config.kafka(), changelog).scan(_ -> true, TopicScanner.READ_TIMEOUT, view::apply);
         Map<Integer, LongStream.Builder> places = new HashMap<>();
-        lanes.values().stream()
-                .flatMap(Set::stream)
-                .forEach(row -> places.computeIfAbsent(row.partition(), _ -> LongStream.builder())
-                        .add(row.place()));
+        // Unlike keySet, forEach leaves no view behind in each lane.
+        view.lanes()
+                .forEach((_, rows) -> rows.forEach((row, _) ->
+                        places.computeIfAbsent(row.partition(), _ -> LongStream.builder())
+                                .add(row.packedPlace())));
         places.forEach((partition, found) ->
                 waiting.put(partition, found.build().sorted().toArray()));
     }
@@ -118,11 +111,11 @@ public final class WithheldEvents {
         return places != null && Arrays.binarySearch(places, place.packed()) >= 0;
     }
 
-    private static ByteReader keyOf(ConsumerRecord<byte[], byte[]> record) {
-        return new ByteReader(
+    private static <K> K readKey(ConsumerRecord<byte[], byte[]> record, Function<ByteReader, K> decoder) {
+        return decoder.apply(new ByteReader(
                 Bytes.of(record.key()),
                 () -> "the record at %s@%d is corrupt, or no router wrote it"
-                        .formatted(TopicScanner.partitionOf(record), record.offset()));
+                        .formatted(TopicScanner.partitionOf(record), record.offset())));
     }
 
     /** Reads up to the high watermarks, because a replay's tombstone can become visible before the replay. */

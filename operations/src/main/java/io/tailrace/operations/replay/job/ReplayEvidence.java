@@ -10,15 +10,17 @@ import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.kafka.client.KafkaClients;
 import io.tailrace.kafka.client.KafkaHeaders;
 import io.tailrace.kafka.offsets.GroupProgress;
+import io.tailrace.kafka.read.LaneView;
+import io.tailrace.kafka.read.LaneView.Location;
 import io.tailrace.kafka.read.ScanLimit;
 import io.tailrace.kafka.read.TopicFollower;
 import io.tailrace.kafka.read.TopicScanner;
 import io.tailrace.kafka.store.LaneKey;
 import io.tailrace.kafka.store.StoredRowPrefix;
+import io.tailrace.operations.StoredValues;
 import io.tailrace.operations.deadletter.DeadLetter;
 import io.tailrace.operations.deadletter.DeadLetterFilter;
-import io.tailrace.operations.lanes.LaneView;
-import io.tailrace.operations.lanes.LaneView.Location;
+import io.tailrace.operations.lanes.LaneIndex;
 import io.tailrace.operations.replay.DeadLetterAdmin;
 import io.tailrace.operations.replay.DeadLetterRows;
 import io.tailrace.operations.replay.DeadLetterRows.Result;
@@ -62,8 +64,11 @@ final class ReplayEvidence {
     /** The packed places of the rows that the job replays. Places repeat across partitions. */
     private final Set<Long> places = new HashSet<>();
 
-    private final LaneView<Boolean> waiting =
-            LaneView.of((lane, place) -> lane.channel().equals(Topics.EVENTS) && places.contains(place.packed()));
+    private final LaneView<Boolean> waiting = new LaneView<>(
+            StoredValues::changelogKey,
+            (lane, place) -> lane.channel().equals(Topics.EVENTS) && places.contains(place.packed()),
+            LaneIndex::stopsKey,
+            Integer.MAX_VALUE);
 
     ReplayEvidence(TailraceConfig config, DeadLetterAdmin admin, ReplayJob job) {
         this.config = config;

@@ -83,12 +83,7 @@ class ReadingRulesTest {
 
     @Test
     void onlyLaneViewReadsWaitingRowsFromTheChangelog() {
-        noClassesBut(
-                        "operations.lanes.LaneView",
-                        "operations.lanes.LaneIndex",
-                        "operations.verify.TopicEvidence",
-                        // For executors, which do not know the operations. It needs only the rows' places.
-                        "kafka.subscription.WithheldEvents")
+        noClassesBut("kafka.read.LaneView", "operations.lanes.LaneIndex", "operations.verify.TopicEvidence")
                 .and()
                 .resideOutsideOfPackages(ROOT + "router..", ROOT + "kafka.store..")
                 .should()

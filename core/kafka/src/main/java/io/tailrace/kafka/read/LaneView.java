@@ -1,9 +1,8 @@
-package io.tailrace.operations.lanes;
+package io.tailrace.kafka.read;
 
 import io.tailrace.contract.record.Place;
+import io.tailrace.kafka.store.ByteReader;
 import io.tailrace.kafka.store.LaneKey;
-import io.tailrace.operations.OperationFailedException;
-import io.tailrace.operations.StoredValues;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -16,8 +15,8 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 
 /**
  * The rows that wait in the router's lanes, rebuilt by applying the records of its changelog in order. The caller
- * chooses the rows, what is kept of each, and how the changelog is read. For whole lanes of any length, use {@link
- * LaneIndex}. Not thread-safe.
+ * chooses the rows, what is kept of each, and how the changelog is read. For whole lanes of any length, the
+ * operations have {@code LaneIndex}. Not thread-safe.
  *
  * @param <T> the value kept in memory for each row
  */
@@ -27,12 +26,17 @@ public final class LaneView<T> {
      * Identifies a row within its lane. A place alone does not, because places repeat across partitions, and the lane
      * of a destination has the same key in all of them.
      *
+     * @param packedPlace {@link Place#packed}, which spares each of millions of rows an object
      * @param partition of the changelog, which is also that of the raw topic unless growth has moved the row
      */
-    public record Location(Place place, int partition) implements Comparable<Location> {
+    public record Location(long packedPlace, int partition) implements Comparable<Location> {
 
         private static final Comparator<Location> ORDER =
-                Comparator.comparing(Location::place).thenComparingInt(Location::partition);
+                Comparator.comparingLong(Location::packedPlace).thenComparingInt(Location::partition);
+
+        public Place place() {
+            return Place.unpacked(packedPlace);
+        }
 
         @Override
         public int compareTo(Location other) {
@@ -40,6 +44,12 @@ public final class LaneView<T> {
         }
     }
 
+    /** Decodes a record's key. If the key is corrupt, it throws an exception whose message suits the caller's users. */
+    public interface KeyReader {
+        <K> K read(ConsumerRecord<byte[], byte[]> record, Function<ByteReader, K> decoder);
+    }
+
+    private final KeyReader keys;
     private final BiPredicate<LaneKey, Place> filter;
     private final Function<ConsumerRecord<byte[], byte[]>, T> decoder;
     private final int maxRows;
@@ -48,32 +58,31 @@ public final class LaneView<T> {
 
     /** @param decoder never gets a tombstone */
     public LaneView(
-            BiPredicate<LaneKey, Place> filter, Function<ConsumerRecord<byte[], byte[]>, T> decoder, int maxRows) {
+            KeyReader keys,
+            BiPredicate<LaneKey, Place> filter,
+            Function<ConsumerRecord<byte[], byte[]>, T> decoder,
+            int maxRows) {
+        this.keys = keys;
         this.filter = filter;
         this.decoder = decoder;
         this.maxRows = maxRows;
-    }
-
-    /** Creates a view without a limit, which keeps of each row only whether it stops its key. */
-    public static LaneView<Boolean> of(BiPredicate<LaneKey, Place> filter) {
-        return new LaneView<>(filter, LaneIndex::stopsKey, Integer.MAX_VALUE);
     }
 
     /**
      * Applies the next record of a partition.
      *
      * @return false if its row was left out, because the view is full
-     * @throws OperationFailedException if the record is corrupt
      */
     public boolean apply(ConsumerRecord<byte[], byte[]> record) {
         if (record.key() == null) {
             return true;
         }
-        LaneKey key = StoredValues.changelogKey(record, LaneKey::read);
-        Location location = new Location(StoredValues.changelogKey(record, LaneKey::placeOf), record.partition());
-        if (!filter.test(key, location.place())) {
+        LaneKey key = keys.read(record, LaneKey::read);
+        Place place = keys.read(record, LaneKey::placeOf);
+        if (!filter.test(key, place)) {
             return true;
         }
+        Location location = new Location(place.packed(), record.partition());
         remove(key, location);
         if (record.value() == null) {
             return true;
