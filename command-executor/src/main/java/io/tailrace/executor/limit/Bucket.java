@@ -11,6 +11,27 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The database never counts less for this executor than it can use. An ask reports all permits that workers have
  * taken or may take until the answer, and starts are reported again until an answer acknowledges them.
+ *
+ * <p>The fields form five groups, with these invariants:
+ *
+ * <ul>
+ *   <li><b>Permits.</b> {@code taken} is the number of {@link Permit}s that hold this bucket. The limiter takes one only
+ *       while {@link #isFree}. Only {@link #onAnswer} raises {@code allowed}, which is never negative. It can fall below
+ *       {@code taken}, and then nothing is free until enough permits have come back or been granted. {@code
+ *       unacknowledgedStarts} is the number of calls of {@link #spend} that no answered ask has reported.
+ *   <li><b>The line.</b> {@code expected}, {@code blocked}, {@code reserved} and {@code waitingSince} describe the
+ *       waiters that have lined up since {@link #clearWaiters}, including those that have left since. Between two calls
+ *       of {@link Waiter#lineUp}, {@code blocked + reserved <= expected}. {@code waitingSince} is present exactly if
+ *       {@code blocked + reserved > 0}, and belongs to the first of those waiters.
+ *   <li><b>The shortage.</b> The bucket is short while a waiter is blocked, and until {@code shortUntil}, which is
+ *       {@link #REPORT_NANOS} after {@link #block} or {@link #age} last saw one. {@code shortSince} counts only while
+ *       the bucket is short. It is the beginning of the shortage, unless {@link #continueShortage} has set it.
+ *   <li><b>Recent use.</b> {@code use >= taken}. With {@code previousUse}, it determines only how many spares are
+ *       wanted, and never allows a run.
+ *   <li><b>The database.</b> {@code stored} is null from each {@link #ask} until its answer, so a lost answer makes the
+ *       bucket due again. It is null too at first, and after {@link #onTermEnded} and {@link #giveUpSpares}. An ask
+ *       lowers {@code allowed} to no more than it reports as held, before the database can give the rest to others.
+ * </ul>
  */
 final class Bucket {
 
