@@ -1,26 +1,18 @@
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
+/* Replaces each Markdown link to a missing file by its text, in all pages below the given directory. */
 
-/** Replaces each Markdown link to a missing file by its text, in all pages below the given directory. */
-public class UnlinkMissing {
+final Pattern LINK = Pattern.compile("\\[([^\\[\\]]*)]\\((?!https?:)([^)#]+)[^)]*\\)");
 
-    private static final Pattern LINK = Pattern.compile("\\[([^\\[\\]]*)]\\((?!https?:)([^)#]+)[^)]*\\)");
-
-    public static void main(String[] arguments) throws IOException {
-        try (var files = Files.walk(Path.of(arguments[0]))) {
-            for (Path page : files.filter(file -> file.toString().endsWith(".md")).toList()) {
-                Files.writeString(page, unlinked(page));
-            }
+void main(String[] arguments) throws IOException {
+    try (var files = Files.walk(Path.of(arguments[0]))) {
+        for (Path page : files.filter(file -> file.toString().endsWith(".md")).toList()) {
+            Files.writeString(page, unlinked(page));
         }
     }
+}
 
-    private static String unlinked(Path page) throws IOException {
-        return LINK.matcher(Files.readString(page)).replaceAll(link -> {
-            boolean shipped = Files.exists(page.resolveSibling(link.group(2)));
-            return Matcher.quoteReplacement(shipped ? link.group() : link.group(1));
-        });
-    }
+String unlinked(Path page) throws IOException {
+    return LINK.matcher(Files.readString(page)).replaceAll(link -> {
+        boolean shipped = Files.exists(page.resolveSibling(link.group(2)));
+        return Matcher.quoteReplacement(shipped ? link.group() : link.group(1));
+    });
 }

@@ -252,7 +252,8 @@ class DocumentsTest {
         Matcher className = Pattern.compile("class (\\w+)").matcher(sample);
         String name = className.find() ? className.group(1) : "Sample";
         Path source = directory.resolve(name + ".java");
-        Files.writeString(source, className.reset().find() ? sample : asClass(sample));
+        boolean isWholeFile = className.reset().find() || sample.lines().anyMatch(line -> line.startsWith("void main("));
+        Files.writeString(source, isWholeFile ? sample : asClass(sample));
         DiagnosticCollector<JavaFileObject> found = new DiagnosticCollector<>();
         List<String> options = List.of(
                 "-proc:none", "--release", "25", "-sourcepath", directory.toString(), "-d", directory.toString());
