@@ -21,6 +21,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiFunction;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -131,7 +132,7 @@ public final class SchemaIds implements SchemaLookup {
             onNeeded.run();
         }
         SchemaStatus status = entry.status;
-        if (status instanceof Known) {
+        if (status != null && hasId(status)) {
             return status;
         }
         entry.requestedAt = clock.millis();
@@ -164,17 +165,16 @@ public final class SchemaIds implements SchemaLookup {
                         .map(each -> each.topic)
                         .collect(Collectors.toSet()),
                 entries.values().stream()
-                        .filter(each -> each.status instanceof Known && !each.isAnswered)
+                        .filter(each -> hasId(each.status) && !each.isAnswered)
                         .count());
         return next.isPresent();
     }
 
     Optional<String> describeUnavailable() {
         List<String> missing = entries.values().stream()
-                .flatMap(each -> Optional.ofNullable(each.status).stream()
-                        .filter(Unavailable.class::isInstance)
-                        .map(status -> "%s in subject %s: %s"
-                                .formatted(each.contract.file(), each.subject, ((Unavailable) status).detail())))
+                .flatMap(each -> each.status instanceof Unavailable(_, String detail)
+                        ? Stream.of("%s in subject %s: %s".formatted(each.contract.file(), each.subject, detail))
+                        : Stream.empty())
                 .distinct()
                 .sorted()
                 .toList();
@@ -188,8 +188,16 @@ public final class SchemaIds implements SchemaLookup {
         entries.values().removeIf(each -> each.status instanceof Unavailable);
     }
 
+    private static boolean hasId(@Nullable SchemaStatus status) {
+        return switch (status) {
+            case Known _ -> true;
+            case Unknown _, Unavailable _ -> false;
+            case null -> false;
+        };
+    }
+
     private boolean isDue(Entry entry) {
-        boolean isSettled = entry.status instanceof Known && entry.isAnswered;
+        boolean isSettled = hasId(entry.status) && entry.isAnswered;
         return entry.status == null || hasPassed(entry.checkedAt, isSettled ? CONFIRM_INTERVAL : RETRY_INTERVAL);
     }
 
@@ -200,13 +208,17 @@ public final class SchemaIds implements SchemaLookup {
 
     private void check(Entry entry) {
         try {
-            OptionalInt id = entry.status instanceof Known known ? OptionalInt.of(known.id()) : storedId(entry);
+            OptionalInt id = switch (entry.status) {
+                case Known known -> OptionalInt.of(known.id());
+                case Unknown _, Unavailable _ -> storedId(entry);
+                case null -> storedId(entry);
+            };
             if (id.isEmpty() || !keep(entry, id.getAsInt())) {
                 find(entry);
             }
         } catch (RuntimeException bug) {
             // Otherwise this schema would stay first in line, and no other would be checked.
-            if (!(entry.status instanceof Known)) {
+            if (!hasId(entry.status)) {
                 setUnavailable(entry, "the lookup failed unexpectedly; see the router's log");
             }
             throw bug;
@@ -306,7 +318,7 @@ public final class SchemaIds implements SchemaLookup {
     }
 
     private void keepUnconfirmed(Entry entry, int id, String cause) {
-        if (!(entry.status instanceof Known) && !wasJudged(entry, id)) {
+        if (!hasId(entry.status) && !wasJudged(entry, id)) {
             setUnavailable(entry, "the contract's files have changed since the registry last answered: " + cause);
             return;
         }

@@ -97,11 +97,11 @@ final class EventAttempts extends LaneFlow {
         if (rejectReason != null) {
             return reject(lane, row, rejectReason, OVERFLOW, FailureStage.LANE);
         }
-        Attempt attempt = STORED_DECODER
-                .decode(row.record())
-                .match(
-                        event -> attempt(lane, row, event),
-                        malformed -> deadLetter(lane, row, malformed.rowId(), DeadLetterCause.of(malformed, 1)));
+        Attempt attempt = switch (STORED_DECODER.decode(row.record())) {
+            case DecodedRecord event -> attempt(lane, row, event);
+            case MalformedRecord malformed ->
+                deadLetter(lane, row, malformed.rowId(), DeadLetterCause.of(malformed, 1));
+        };
         // A row without a key moves between its own lane and that of a destination.
         boolean moves = attempt.waitsOn() != null && !lane.equals(attempt.waitsOn());
         return moves ? new Attempt(enqueueIfUnfinished(row, attempt), row.event(LaneEvent.Kind.DONE), null) : attempt;
@@ -112,16 +112,15 @@ final class EventAttempts extends LaneFlow {
         long now = task.now();
         RoutingDecision decision =
                 task.decider.decide(markLate(lane, event), attempts, timesFoundDown(row), now, jitter.nextDouble());
-        if (decision instanceof RoutingDecision.Publish publish) {
-            return publish(lane, row, event, publish, now);
-        }
-        if (decision instanceof RoutingDecision.Wait wait) {
-            return waitForDestination(row, event, wait);
-        }
-        if (decision instanceof RoutingDecision.Retry retry) {
-            return retry(row, event, retry);
-        }
-        RoutingDecision.DeadLetter dead = (RoutingDecision.DeadLetter) decision;
+        return switch (decision) {
+            case RoutingDecision.Publish publish -> publish(lane, row, event, publish, now);
+            case RoutingDecision.Wait wait -> waitForDestination(row, event, wait);
+            case RoutingDecision.Retry retry -> retry(row, event, retry);
+            case RoutingDecision.DeadLetter dead -> giveUp(lane, row, event, dead);
+        };
+    }
+
+    private Attempt giveUp(LaneKey lane, LaneRow row, DecodedRecord event, RoutingDecision.DeadLetter dead) {
         DeadLetterCause cause = new DeadLetterCause(
                 dead.reason(), dead.attempts(), dead.error(), FailureStage.DECIDE.text(), event.seq());
         Attempt rejected = deadLetter(lane, row, event.rowId(), cause);

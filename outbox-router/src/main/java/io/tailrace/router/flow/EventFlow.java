@@ -7,6 +7,7 @@ import io.tailrace.contract.record.RecordKind;
 import io.tailrace.kafka.store.LaneKey;
 import io.tailrace.kafka.store.RawRecord;
 import io.tailrace.router.decode.DecodedRecord;
+import io.tailrace.router.decode.MalformedRecord;
 import io.tailrace.router.decode.RecordDecoder;
 import io.tailrace.router.lane.LaneEvent;
 import io.tailrace.router.lane.LaneRow;
@@ -35,7 +36,10 @@ final class EventFlow {
     }
 
     Plan onRawRecord(RawRecord record) {
-        return RAW_DECODER.decode(record).match(this::onEvent, attempts::onMalformed);
+        return switch (RAW_DECODER.decode(record)) {
+            case DecodedRecord event -> onEvent(event);
+            case MalformedRecord malformed -> attempts.onMalformed(malformed);
+        };
     }
 
     private Plan onEvent(DecodedRecord event) {
@@ -50,9 +54,10 @@ final class EventFlow {
         if (record.is(RecordKind.WAITING) || record.is(RecordKind.DONE)) {
             return Plan.NONE;
         }
-        return RETRY_DECODER
-                .decode(record)
-                .match(row -> row.kind() == RecordKind.CONTROL ? onControl(row) : replay(row), attempts::onMalformed);
+        return switch (RETRY_DECODER.decode(record)) {
+            case DecodedRecord row -> row.kind() == RecordKind.CONTROL ? onControl(row) : replay(row);
+            case MalformedRecord malformed -> attempts.onMalformed(malformed);
+        };
     }
 
     private Plan onControl(DecodedRecord control) {

@@ -73,7 +73,10 @@ final class ReplyFlow extends RedeliveryFlow {
 
     /** Plans a record of the retry topic: an executor's reply, a replay, or an operator's action. */
     Plan onRetryRecord(RawRecord record) {
-        return (isEventChannel ? EVENT_DECODER : COMMAND_DECODER).decode(record).match(this::plan, this::onMalformed);
+        return switch ((isEventChannel ? EVENT_DECODER : COMMAND_DECODER).decode(record)) {
+            case DecodedRecord reply -> plan(reply);
+            case MalformedRecord malformed -> onMalformed(malformed);
+        };
     }
 
     private Plan plan(DecodedRecord reply) {

@@ -15,6 +15,8 @@ import io.tailrace.router.output.OutgoingRecord;
 import io.tailrace.router.routing.SchemaLookup.Known;
 import io.tailrace.router.routing.SchemaLookup.Rules;
 import io.tailrace.router.routing.SchemaLookup.SchemaStatus;
+import io.tailrace.router.routing.SchemaLookup.Unavailable;
+import io.tailrace.router.routing.SchemaLookup.Unknown;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -114,10 +116,12 @@ public final class ContractCheck {
         for (OutgoingRecord record : records) {
             if (contract.isPresent() && isEncoded(record.topic())) {
                 SchemaStatus status = schemas.of(record.topic(), contract.get());
-                if (!(status instanceof Known known)) {
-                    return new LacksId(record.topic(), contract.get(), status);
+                switch (status) {
+                    case Known(int id) -> ids.put(record.topic(), id);
+                    case Unknown _, Unavailable _ -> {
+                        return new LacksId(record.topic(), contract.get(), status);
+                    }
                 }
-                ids.put(record.topic(), known.id());
             }
         }
         OutgoingRecord first = records.getFirst();

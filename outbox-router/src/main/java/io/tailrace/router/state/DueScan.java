@@ -48,11 +48,19 @@ final class DueScan {
     }
 
     static DueScan ofTimers(ByteStore store) {
-        return new DueScan(store, DueEntry.LaneTimer.class::isInstance, true);
+        Predicate<DueEntry> isTimer = entry -> switch (entry) {
+            case DueEntry.LaneTimer _ -> true;
+            case DueEntry.Command _ -> false;
+        };
+        return new DueScan(store, isTimer, true);
     }
 
     static DueScan ofCommands(ByteStore store, Predicate<DueEntry.Command> isOwn) {
-        return new DueScan(store, entry -> entry instanceof DueEntry.Command command && isOwn.test(command), false);
+        Predicate<DueEntry> isOwnCommand = entry -> switch (entry) {
+            case DueEntry.Command command -> isOwn.test(command);
+            case DueEntry.LaneTimer _ -> false;
+        };
+        return new DueScan(store, isOwnCommand, false);
     }
 
     /** A lower bound of the next due time; {@link DueIndex#NOTHING_DUE} if there is no own entry. */

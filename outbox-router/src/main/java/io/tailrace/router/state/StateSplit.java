@@ -76,11 +76,13 @@ public final class StateSplit {
     }
 
     private List<Write> splitDue(Bytes position, Bytes value) {
-        DueEntry entry = DueCodec.decode(position, value);
-        if (entry instanceof DueEntry.LaneTimer timer) {
-            return move(Store.DUE, position, value, partitionOf(timer.lane()));
-        }
-        DueEntry.Command command = (DueEntry.Command) entry;
+        return switch (DueCodec.decode(position, value)) {
+            case DueEntry.LaneTimer(_, LaneKey lane) -> move(Store.DUE, position, value, partitionOf(lane));
+            case DueEntry.Command command -> moveWithPointer(position, value, command);
+        };
+    }
+
+    private List<Write> moveWithPointer(Bytes position, Bytes value, DueEntry.Command command) {
         int partition = partitionOf(command.record().key());
         ByteStore.Entry pointer = DueIndex.pointerTo(command);
         return Stream.concat(

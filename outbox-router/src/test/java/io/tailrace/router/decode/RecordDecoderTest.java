@@ -47,10 +47,12 @@ class RecordDecoderTest {
                         ? ALL_KINDS_DECODER
                         : RecordDecoder.ofRaw(RecordKind.EVENT, RecordKind.COMMAND))
                 .decode(record);
-        String read = result.match(
-                decoded -> "" + decoded.revision() + decoded.place() + decoded.attempts() + decoded.notBefore()
-                        + decoded.waitMillis() + decoded.action() + decoded.declaredVersion() + decoded.seq(),
-                malformed -> malformed.error().message() + malformed.rowId());
+        String read = switch (result) {
+            case DecodedRecord decoded ->
+                "" + decoded.revision() + decoded.place() + decoded.attempts() + decoded.notBefore()
+                        + decoded.waitMillis() + decoded.action() + decoded.declaredVersion() + decoded.seq();
+            case MalformedRecord malformed -> malformed.error().message() + malformed.rowId();
+        };
         assertThat(read).isNotNull();
     }
 
