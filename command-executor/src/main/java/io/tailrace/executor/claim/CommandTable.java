@@ -3,6 +3,15 @@ package io.tailrace.executor.claim;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.retry.ErrorDetails;
+import io.tailrace.executor.claim.RowDecision.ClaimAgain;
+import io.tailrace.executor.claim.RowDecision.Complete;
+import io.tailrace.executor.claim.RowDecision.Forward;
+import io.tailrace.executor.claim.RowDecision.MarkDead;
+import io.tailrace.executor.claim.RowDecision.Pause;
+import io.tailrace.executor.claim.RowDecision.Readmit;
+import io.tailrace.executor.claim.RowDecision.Report;
+import io.tailrace.executor.claim.RowDecision.RunHandler;
+import io.tailrace.executor.claim.RowDecision.Wait;
 import io.tailrace.postgres.Sql;
 import java.sql.Array;
 import java.sql.Connection;
@@ -119,12 +128,12 @@ public final class CommandTable extends RowTable {
      */
     public boolean cancelIfRequested(Connection connection, Claim claim, RowDecision decision) throws SQLException {
         int used;
-        if (decision instanceof RowDecision.MarkDead dead) {
-            used = dead.attemptsUsed();
-        } else if (decision instanceof RowDecision.Wait wait && wait.attemptsUsed() > 0) {
-            used = wait.attemptsUsed();
-        } else {
-            return false;
+        switch (decision) {
+            case MarkDead dead -> used = dead.attemptsUsed();
+            case Wait wait when wait.attemptsUsed() > 0 -> used = wait.attemptsUsed();
+            case RunHandler _, Complete _, Report _, Forward _, Wait _, Pause _, Readmit _, ClaimAgain _ -> {
+                return false;
+            }
         }
         ErrorDetails details = decision.errorDetails();
         Object error = Sql.text(details == null ? null : RowDecision.formatLastError(details));

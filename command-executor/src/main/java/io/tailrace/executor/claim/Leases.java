@@ -171,23 +171,28 @@ public record Leases(RowTable table) {
     }
 
     private void reserve(Connection connection, Claim claim, OptionalLong millis) throws SQLException {
-        Sql.run(
-                connection,
-                RESERVE.formatted(table.table, table.rowCondition),
-                millis,
-                table instanceof CommandTable,
-                table.channel,
-                claim.id());
+        boolean isCommand = switch (table) {
+            case CommandTable _ -> true;
+            case InboxTable _ -> false;
+        };
+        String sql = RESERVE.formatted(table.table, table.rowCondition);
+        Sql.run(connection, sql, millis, isCommand, table.channel, claim.id());
     }
 
     /** Each function of the inbox is named after that of commands. */
     private String select(String function, Object[] parameters) {
-        return table.select(table instanceof InboxTable ? function + "_delivery" : function, parameters.length);
+        String name = switch (table) {
+            case CommandTable _ -> function;
+            case InboxTable _ -> function + "_delivery";
+        };
+        return table.select(name, parameters.length);
     }
 
     private Object[] identifying(ClaimRequest row, Object... values) {
-        Stream<Object> identity =
-                table instanceof InboxTable ? Stream.of(table.channel, row.id()) : Stream.of(row.id());
+        Stream<Object> identity = switch (table) {
+            case CommandTable _ -> Stream.of(row.id());
+            case InboxTable _ -> Stream.of(table.channel, row.id());
+        };
         return Stream.concat(identity, Stream.of(values)).toArray();
     }
 }

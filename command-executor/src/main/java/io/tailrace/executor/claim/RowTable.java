@@ -1,7 +1,17 @@
 package io.tailrace.executor.claim;
 
 import io.tailrace.contract.name.TableNames;
+import io.tailrace.contract.record.Reason;
 import io.tailrace.contract.retry.ErrorDetails;
+import io.tailrace.executor.claim.RowDecision.ClaimAgain;
+import io.tailrace.executor.claim.RowDecision.Complete;
+import io.tailrace.executor.claim.RowDecision.Forward;
+import io.tailrace.executor.claim.RowDecision.MarkDead;
+import io.tailrace.executor.claim.RowDecision.Pause;
+import io.tailrace.executor.claim.RowDecision.Readmit;
+import io.tailrace.executor.claim.RowDecision.Report;
+import io.tailrace.executor.claim.RowDecision.RunHandler;
+import io.tailrace.executor.claim.RowDecision.Wait;
 import io.tailrace.postgres.Commits;
 import io.tailrace.postgres.SessionPurpose;
 import io.tailrace.postgres.SessionSettings;
@@ -217,25 +227,14 @@ public abstract sealed class RowTable permits CommandTable, InboxTable {
             throws SQLException {
         ErrorDetails details = decision.errorDetails();
         Object error = Sql.text(details == null ? null : RowDecision.formatLastError(details));
-        if (decision instanceof RowDecision.Wait wait) {
-            RetryTime due = wait.retryTime();
-            return stampAs(
-                    connection, "waiting", claim, wait.attemptsUsed(), due.waitMillis(), due.epochMillis(), error);
-        }
-        if (decision instanceof RowDecision.Pause pause) {
-            return stampAs(connection, "held", claim, pause.name(), error);
-        }
-        if (decision instanceof RowDecision.MarkDead dead) {
-            return stampAs(
-                    connection,
-                    "dead",
-                    claim,
-                    dead.attemptsUsed(),
-                    dead.reason().text(),
-                    error,
-                    stopsKey);
-        }
-        return Optional.empty();
+        return switch (decision) {
+            case Wait(int attemptsUsed, RetryTime due, _, _) ->
+                stampAs(connection, "waiting", claim, attemptsUsed, due.waitMillis(), due.epochMillis(), error);
+            case Pause(String name, _) -> stampAs(connection, "held", claim, name, error);
+            case MarkDead(int attemptsUsed, Reason reason, _) ->
+                stampAs(connection, "dead", claim, attemptsUsed, reason.text(), error, stopsKey);
+            case RunHandler _, Complete _, Report _, Forward _, Readmit _, ClaimAgain _ -> Optional.empty();
+        };
     }
 
     /** Calls this table's function for a state, such as {@code stamp_waiting} or {@code stamp_delivery_waiting}. */

@@ -49,16 +49,12 @@ public sealed interface Result {
             Function<Failure, T> failure,
             Function<Unavailable, T> unavailable,
             Function<Snooze, T> snooze) {
-        if (this instanceof Success result) {
-            return success.apply(result);
-        }
-        if (this instanceof Failure result) {
-            return failure.apply(result);
-        }
-        if (this instanceof Unavailable result) {
-            return unavailable.apply(result);
-        }
-        return snooze.apply((Snooze) this);
+        return switch (this) {
+            case Success result -> success.apply(result);
+            case Failure result -> failure.apply(result);
+            case Unavailable result -> unavailable.apply(result);
+            case Snooze result -> snooze.apply(result);
+        };
     }
 
     /** The handler succeeded. */

@@ -92,7 +92,7 @@ final class Limiter {
     synchronized Admission admit(Scope scope, boolean mayPark) {
         Lapse lapse = lapses.remove(scope);
         Admission admission = decide(scope, mayPark);
-        if (lapse == null || !(admission instanceof Admission.Wait) || !(lapse.hadOffer() || mayPark)) {
+        if (lapse == null || !staysQueued(admission) || !(lapse.hadOffer() || mayPark)) {
             return admission;
         }
         Waiter waiter = Objects.requireNonNull(waiters.get(scope));
@@ -101,6 +101,13 @@ final class Limiter {
         }
         awaitOfferOrShortage(waiter);
         return decide(scope, mayPark);
+    }
+
+    private static boolean staysQueued(Admission admission) {
+        return switch (admission) {
+            case Admission.Wait _ -> true;
+            case Permit _, Admission.Park _ -> false;
+        };
     }
 
     /** Releases the lock meanwhile. Does not wait for a database that has stopped answering. */

@@ -132,13 +132,25 @@ public final class Limits implements AutoCloseable {
         Duration patience = task.isFromLane() ? PARK_FROM_LANE_AFTER : PARK_AFTER;
         Admission admission = limiter.admit(
                 task.scope(), task.mayBeParked() && task.timeInQueue().compareTo(patience) >= 0);
-        if (admission instanceof Permit || !task.isFromLane() || task.wasRefused()) {
-            return admission;
+        return switch (admission) {
+            case Permit _ -> admission;
+            // A lane also dispatches a cancelled row, which blocks its key until a claim finds that out.
+            // The empty permit allows that claim, but no run.
+            case Admission.Wait _ -> markFirstRefusal(task) ? new Permit(limiter) : admission;
+            case Admission.Park _ -> {
+                markFirstRefusal(task);
+                yield admission;
+            }
+        };
+    }
+
+    /** Marks a row from a lane as refused. Returns false for any other row, and for one that was refused before. */
+    private static boolean markFirstRefusal(RowTask task) {
+        if (!task.isFromLane() || task.wasRefused()) {
+            return false;
         }
         task.markRefused();
-        // A lane also dispatches a cancelled row, which blocks its key until a claim finds that out.
-        // The empty permit allows that claim, but no run.
-        return admission instanceof Admission.Wait ? new Permit(limiter) : admission;
+        return true;
     }
 
     /** Returns an empty permit for a row whose handler will not run. The next row of its scope gets its turn to ask. */

@@ -70,6 +70,23 @@ final class ClaimState {
         return phase;
     }
 
+    /** Whether the next claim decides what happens, so that the handler may run. */
+    boolean isDue() {
+        return switch (phase) {
+            case Due _ -> true;
+            case Unstamped _, Leased _, Called _ -> false;
+        };
+    }
+
+    /** The decision that the next claim must stamp, if any. */
+    @Nullable
+    RowDecision postponedDecision() {
+        return switch (phase) {
+            case Unstamped(RowDecision decision) -> decision;
+            case Due _, Leased _, Called _ -> null;
+        };
+    }
+
     void postponeStamp(RowDecision decision) {
         require(Due.class);
         phase = new Unstamped(decision);

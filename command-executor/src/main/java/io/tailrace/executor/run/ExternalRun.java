@@ -7,6 +7,15 @@ import io.tailrace.executor.claim.Claim;
 import io.tailrace.executor.claim.CommandTable;
 import io.tailrace.executor.claim.Leases;
 import io.tailrace.executor.claim.RowDecision;
+import io.tailrace.executor.claim.RowDecision.ClaimAgain;
+import io.tailrace.executor.claim.RowDecision.Complete;
+import io.tailrace.executor.claim.RowDecision.Forward;
+import io.tailrace.executor.claim.RowDecision.MarkDead;
+import io.tailrace.executor.claim.RowDecision.Pause;
+import io.tailrace.executor.claim.RowDecision.Readmit;
+import io.tailrace.executor.claim.RowDecision.Report;
+import io.tailrace.executor.claim.RowDecision.RunHandler;
+import io.tailrace.executor.claim.RowDecision.Wait;
 import io.tailrace.executor.metrics.ExecutorMetrics.Outcome;
 import io.tailrace.executor.scrub.RowScrubber;
 import io.tailrace.postgres.Commits;
@@ -52,7 +61,7 @@ final class ExternalRun {
     private static final Duration RECHECK = Duration.ofSeconds(1);
 
     final Claim claim;
-    final RowDecision.RunHandler decision;
+    final RunHandler decision;
 
     private final DataSource pool;
     private final Leases leases;
@@ -69,7 +78,7 @@ final class ExternalRun {
     private volatile @Nullable LostRequest lostRequest;
     private volatile boolean lossUsesAttempt;
 
-    ExternalRun(WorkerContext context, Claim claim, RowDecision.RunHandler decision) {
+    ExternalRun(WorkerContext context, Claim claim, RunHandler decision) {
         this.pool = context.pool();
         this.leases = new Leases(context.channel().table());
         this.duration = context.channel().config().externalLease();
@@ -183,12 +192,16 @@ final class ExternalRun {
 
     /** Keeps a cancellation from freeing the key while the endpoint works. Call it while holding the claim. */
     void reserveIfStillWorking(Connection connection, RowDecision result) throws SQLException {
-        if (decision.handler() instanceof RemoteHandler
-                && leases.table() instanceof CommandTable
-                && result instanceof RowDecision.Wait wait
-                && wait.outcome() == Outcome.SNOOZED) {
+        if (decision.handler() instanceof RemoteHandler && leases.table() instanceof CommandTable && isSnooze(result)) {
             leases.reserveUntilNextRun(connection, claim);
         }
+    }
+
+    private static boolean isSnooze(RowDecision result) {
+        return switch (result) {
+            case Wait wait -> wait.outcome() == Outcome.SNOOZED;
+            case RunHandler _, Complete _, Report _, Forward _, Pause _, MarkDead _, Readmit _, ClaimAgain _ -> false;
+        };
     }
 
     /** Registers the run to abort when the lease is lost, and returns it. */

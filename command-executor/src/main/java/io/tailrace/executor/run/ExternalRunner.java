@@ -3,6 +3,15 @@ package io.tailrace.executor.run;
 import io.tailrace.contract.SafeText;
 import io.tailrace.executor.claim.Claim;
 import io.tailrace.executor.claim.RowDecision;
+import io.tailrace.executor.claim.RowDecision.ClaimAgain;
+import io.tailrace.executor.claim.RowDecision.Complete;
+import io.tailrace.executor.claim.RowDecision.Forward;
+import io.tailrace.executor.claim.RowDecision.MarkDead;
+import io.tailrace.executor.claim.RowDecision.Pause;
+import io.tailrace.executor.claim.RowDecision.Readmit;
+import io.tailrace.executor.claim.RowDecision.Report;
+import io.tailrace.executor.claim.RowDecision.RunHandler;
+import io.tailrace.executor.claim.RowDecision.Wait;
 import io.tailrace.executor.handler.ExternalHandler;
 import io.tailrace.executor.metrics.ExecutorMetrics.BackoffReason;
 import java.sql.Connection;
@@ -21,10 +30,10 @@ record ExternalRunner(WorkerContext context, HandlerInvoker invoker, RowStamper 
     private static final Logger LOG = LoggerFactory.getLogger(ExternalRunner.class);
 
     /** Returns a lease whose commit was in doubt or whose permit has run out, without using an attempt. */
-    private static final RowDecision NOT_CALLED = new RowDecision.ClaimAgain(BackoffReason.LOST);
+    private static final RowDecision NOT_CALLED = new ClaimAgain(BackoffReason.LOST);
 
     /** Commits the claim's transaction. */
-    void lease(Connection connection, KeyTurn turn, Claim claim, RowDecision.RunHandler decision) throws SQLException {
+    void lease(Connection connection, KeyTurn turn, Claim claim, RunHandler decision) throws SQLException {
         context.recordStart(turn.head(), claim);
         ExternalRun run = new ExternalRun(context, claim, decision);
         // Before the commit: if its acknowledgement is lost, only this worker can return the lease early.
@@ -52,7 +61,7 @@ record ExternalRunner(WorkerContext context, HandlerInvoker invoker, RowStamper 
         HandlerOutcome outcome =
                 refusal != null ? refusal : invoker.callExternal(handler, run, timeout, turn::startRun);
         if (outcome.isSuccess()) {
-            return new RowDecision.Complete();
+            return new Complete();
         }
         run.noteIfLost(outcome.thrown());
         RowDecision decision = channel.policy(
@@ -65,10 +74,15 @@ record ExternalRunner(WorkerContext context, HandlerInvoker invoker, RowStamper 
     void stamp(Connection connection, KeyTurn turn) throws SQLException {
         ClaimState state = turn.state();
         ClaimState.WithLease phase = state.require(ClaimState.WithLease.class);
-        RowDecision decision = phase instanceof ClaimState.Called called ? called.decision() : NOT_CALLED;
-        boolean hadLease = decision instanceof RowDecision.Complete
-                ? stampSuccess(connection, turn, phase.run())
-                : stampFailure(connection, turn, phase.run(), decision);
+        RowDecision decision = switch (phase) {
+            case ClaimState.Called called -> called.decision();
+            case ClaimState.Leased _ -> NOT_CALLED;
+        };
+        boolean hadLease = switch (decision) {
+            case Complete _ -> stampSuccess(connection, turn, phase.run());
+            case RunHandler _, Report _, Forward _, Wait _, Pause _, MarkDead _, Readmit _, ClaimAgain _ ->
+                stampFailure(connection, turn, phase.run(), decision);
+        };
         if (!hadLease) {
             connection.rollback();
             state.dropLease();
@@ -91,35 +105,43 @@ record ExternalRunner(WorkerContext context, HandlerInvoker invoker, RowStamper 
             return false;
         }
         boolean isHeld = run.holdForLostRequest(connection, claim, failure.errorDetails());
-        if (failure instanceof RowDecision.ClaimAgain repeat) {
-            connection.commit();
-            turn.state().dropLease();
-            turn.repeat(repeat);
-        } else if (isHeld) {
-            // The row's claims are refused until the hold ends. The first one after that stamps the failure.
-            connection.commit();
-            turn.state().dropLease();
-            turn.state().postponeStamp(failure);
-            turn.backOff(BackoffReason.BUSY);
-        } else {
-            run.reserveIfStillWorking(connection, failure);
-            stamper.stamp(connection, turn, claim, failure);
+        switch (failure) {
+            case ClaimAgain repeat -> {
+                connection.commit();
+                turn.state().dropLease();
+                turn.repeat(repeat);
+            }
+            case RunHandler _, Complete _, Report _, Forward _, Wait _, Pause _, MarkDead _, Readmit _ -> {
+                if (isHeld) {
+                    // The row's claims are refused until the hold ends. The first one after that stamps the failure.
+                    connection.commit();
+                    turn.state().dropLease();
+                    turn.state().postponeStamp(failure);
+                    turn.backOff(BackoffReason.BUSY);
+                } else {
+                    run.reserveIfStillWorking(connection, failure);
+                    stamper.stamp(connection, turn, claim, failure);
+                }
+            }
         }
         return true;
     }
 
     private static void onLeaseLost(KeyTurn turn, ClaimState.WithLease phase) {
-        if (phase instanceof ClaimState.Leased) {
-            turn.backOff(BackoffReason.LOST);
-            return;
+        switch (phase) {
+            case ClaimState.Leased _ -> turn.backOff(BackoffReason.LOST);
+            case ClaimState.Called(ExternalRun run, _) -> onResultFenced(turn, run.claim);
         }
+    }
+
+    private static void onResultFenced(KeyTurn turn, Claim claim) {
         // A stamp is repeated if its commit was in doubt, and then finds no lease although it has committed.
         LOG.warn(
                 "An external handler has finished, but its row no longer has this worker's lease. Either a commit whose"
                         + " answer was lost has already stored the result, or the row was changed or taken over by"
                         + " another worker; tailrace trace shows its state: rowId={} name={}",
-                phase.run().claim.id(),
-                SafeText.of(phase.run().claim.name()));
+                claim.id(),
+                SafeText.of(claim.name()));
         turn.backOff(BackoffReason.FENCED);
     }
 }

@@ -10,6 +10,15 @@ import io.tailrace.contract.retry.RetryPolicy;
 import io.tailrace.executor.claim.ClaimedRow;
 import io.tailrace.executor.claim.RetryTime;
 import io.tailrace.executor.claim.RowDecision;
+import io.tailrace.executor.claim.RowDecision.ClaimAgain;
+import io.tailrace.executor.claim.RowDecision.Complete;
+import io.tailrace.executor.claim.RowDecision.Forward;
+import io.tailrace.executor.claim.RowDecision.MarkDead;
+import io.tailrace.executor.claim.RowDecision.Pause;
+import io.tailrace.executor.claim.RowDecision.Readmit;
+import io.tailrace.executor.claim.RowDecision.Report;
+import io.tailrace.executor.claim.RowDecision.RunHandler;
+import io.tailrace.executor.claim.RowDecision.Wait;
 import io.tailrace.executor.connection.HandlerErrorKind;
 import io.tailrace.executor.handler.CommandRejected;
 import io.tailrace.executor.handler.PayloadUnreadable;
@@ -56,7 +65,7 @@ record FailurePolicy(
 
     /** For a row whose last attempt crashed its process. The provisional failure has counted that attempt. */
     static final RowDecision CRASHED_IN_LAST_ATTEMPT =
-            new RowDecision.MarkDead(0, Reason.RETRIES_EXHAUSTED, WORKER_DIED);
+            new MarkDead(0, Reason.RETRIES_EXHAUSTED, WORKER_DIED);
 
     private static final String TIMEOUT_CLASS = "Timeout";
 
@@ -83,7 +92,7 @@ record FailurePolicy(
     RowDecision afterRun(HandlerOutcome run, @Nullable SQLException rollbackError) {
         if (run.abortReason() == HandlerWatchdog.AbortReason.STOP
                 || run.abortReason() == HandlerWatchdog.AbortReason.FENCED) {
-            return new RowDecision.ClaimAgain(BackoffReason.LOST);
+            return new ClaimAgain(BackoffReason.LOST);
         }
         if (run.abortReason() == HandlerWatchdog.AbortReason.TIMEOUT) {
             return timedOut(run.thrown());
@@ -98,21 +107,22 @@ record FailurePolicy(
             // A transaction manager's connection is closed after this error of the handler.
             boolean ownError = run.thrown() != null && HandlerErrorKind.requiresNewConnection(run.thrown());
             if (rollbackKind == HandlerErrorKind.CONNECTION_LOST && !ownError) {
-                return new RowDecision.ClaimAgain(BackoffReason.LOST);
+                return new ClaimAgain(BackoffReason.LOST);
             }
         }
         if (thrown == HandlerErrorKind.CONFLICT && conflicts < HandlerErrorKind.MAX_CONFLICTS) {
-            return new RowDecision.ClaimAgain(BackoffReason.CONFLICT);
+            return new ClaimAgain(BackoffReason.CONFLICT);
         }
         if (run.thrown() != null) {
             return afterException(run.thrown());
         }
         Result result = Objects.requireNonNull(run.result(), "bug: a handler run has neither result nor exception");
-        return result.match(
-                success -> claimLost(rollbackError),
-                failure -> afterReturnedFailure(failure),
-                unavailable -> awaitDependency(unavailable.dependency(), "", unavailable.retryAfter()),
-                snooze -> afterSnooze(snooze.until()));
+        return switch (result) {
+            case Result.Success _ -> claimLost(rollbackError);
+            case Result.Failure failure -> afterReturnedFailure(failure);
+            case Result.Unavailable(String dependency, Duration wait) -> awaitDependency(dependency, "", wait);
+            case Result.Snooze(Instant until) -> afterSnooze(until);
+        };
     }
 
     /**
@@ -130,10 +140,10 @@ record FailurePolicy(
     RowDecision afterCommitFailure(SQLException error) {
         return switch (HandlerErrorKind.of(error)) {
             // The commit may have succeeded; the next claim finds out.
-            case CONNECTION_LOST -> new RowDecision.ClaimAgain(BackoffReason.LOST);
+            case CONNECTION_LOST -> new ClaimAgain(BackoffReason.LOST);
             case CONFLICT ->
                 conflicts < HandlerErrorKind.MAX_CONFLICTS
-                        ? new RowDecision.ClaimAgain(BackoffReason.CONFLICT)
+                        ? new ClaimAgain(BackoffReason.CONFLICT)
                         : retryOrGiveUp(mask.detailsOf(error));
             case TIMEOUT -> timedOut(error);
             case FAILURE, OUTAGE -> afterException(error);
@@ -145,10 +155,12 @@ record FailurePolicy(
      * free its {@code dedup_key} during the run. After the last attempt it is due immediately, and the next claim
      * applies {@link #CRASHED_IN_LAST_ATTEMPT}.
      */
-    RowDecision.Wait provisionalFailure() {
-        return retryOrGiveUp(WORKER_DIED) instanceof RowDecision.Wait wait
-                ? wait
-                : new RowDecision.Wait(1, RetryTime.after(Duration.ZERO), WORKER_DIED, Outcome.FAILED);
+    Wait provisionalFailure() {
+        return switch (retryOrGiveUp(WORKER_DIED)) {
+            case Wait wait -> wait;
+            case RunHandler _, Complete _, Report _, Forward _, Pause _, MarkDead _, Readmit _, ClaimAgain _ ->
+                new Wait(1, RetryTime.after(Duration.ZERO), WORKER_DIED, Outcome.FAILED);
+        };
     }
 
     /** Decides after a handler's success, if the transaction no longer holds the claim. */
@@ -168,11 +180,11 @@ record FailurePolicy(
     RowDecision handlerMissing(boolean wait, String message) {
         Optional<String> problem = RowName.command(row.name()).match(name -> Optional.empty(), Optional::of);
         if (problem.isPresent()) {
-            return new RowDecision.MarkDead(1, Reason.NAME_INVALID, ErrorDetails.of("NameInvalid", problem.get()));
+            return new MarkDead(1, Reason.NAME_INVALID, ErrorDetails.of("NameInvalid", problem.get()));
         }
         return wait
-                ? new RowDecision.Pause(row.name(), ErrorDetails.of(HANDLER_MISSING_CLASS, message + "; the row waits"))
-                : new RowDecision.MarkDead(1, Reason.HANDLER_MISSING, ErrorDetails.of(HANDLER_MISSING_CLASS, message));
+                ? new Pause(row.name(), ErrorDetails.of(HANDLER_MISSING_CLASS, message + "; the row waits"))
+                : new MarkDead(1, Reason.HANDLER_MISSING, ErrorDetails.of(HANDLER_MISSING_CLASS, message));
     }
 
     /** Retries an event without a handler once, in case another executor has one. Then it becomes a dead letter. */
@@ -180,8 +192,8 @@ record FailurePolicy(
         ErrorDetails errorDetails =
                 ErrorDetails.of(HANDLER_MISSING_CLASS, "no handler is registered for " + row.name());
         return row.progress().attempts() > 0 || maxAttempts() == 1
-                ? new RowDecision.MarkDead(1, Reason.HANDLER_MISSING, errorDetails)
-                : new RowDecision.Wait(1, backoff(1), errorDetails, Outcome.FAILED);
+                ? new MarkDead(1, Reason.HANDLER_MISSING, errorDetails)
+                : new Wait(1, backoff(1), errorDetails, Outcome.FAILED);
     }
 
     /** Treats the expired lease of an external handler as an ordinary failure. */
@@ -195,7 +207,7 @@ record FailurePolicy(
     static Optional<RowDecision> ifMalformed(ClaimedRow row) {
         return HeadersColumn.parse(row.headersJson()).problems().stream()
                 .findFirst()
-                .map(problem -> new RowDecision.MarkDead(0, Reason.MALFORMED, ErrorDetails.of("Malformed", problem)));
+                .map(problem -> new MarkDead(0, Reason.MALFORMED, ErrorDetails.of("Malformed", problem)));
     }
 
     /** For a row that the router could not route. The router's error text may quote the row's secrets. */
@@ -205,7 +217,7 @@ record FailurePolicy(
                 headers.text(HeaderName.ERROR_CLASS).orElse("Buried"),
                 headers.text(HeaderName.ERROR_MESSAGE).map(mask::apply).orElse(reason.text()),
                 headers.text(HeaderName.ERROR_STACK).map(mask::apply).orElse(""));
-        return new RowDecision.MarkDead(0, reason, errorDetails);
+        return new MarkDead(0, reason, errorDetails);
     }
 
     /** Decides for an event whose payload is neither in the raw topic nor whole in the outbox. */
@@ -213,12 +225,12 @@ record FailurePolicy(
         ErrorDetails errorDetails = ErrorDetails.of(
                 "PayloadGone",
                 "the payload is no longer in the raw topic, and the outbox has no row that is whole and valid; or its correction was scrubbed");
-        return new RowDecision.MarkDead(0, Reason.ROW_GONE, errorDetails);
+        return new MarkDead(0, Reason.ROW_GONE, errorDetails);
     }
 
     RowDecision payloadUnreachable() {
         String message = "the payload cannot be loaded because the raw topic is unreachable";
-        return new RowDecision.Wait(0, backoff(1), ErrorDetails.of("PayloadOutOfReach", message), Outcome.UNAVAILABLE);
+        return new Wait(0, backoff(1), ErrorDetails.of("PayloadOutOfReach", message), Outcome.UNAVAILABLE);
     }
 
     private RowDecision afterException(Throwable thrown) {
@@ -233,13 +245,13 @@ record FailurePolicy(
         if (thrown instanceof PayloadUnreadable unreadable) {
             return unreadable.mayBeNewer()
                     ? awaitNewerHandler(errorDetails)
-                    : new RowDecision.MarkDead(1, Reason.PAYLOAD_UNREADABLE, errorDetails);
+                    : new MarkDead(1, Reason.PAYLOAD_UNREADABLE, errorDetails);
         }
         if (thrown instanceof CommandRejected) {
-            return new RowDecision.MarkDead(1, Reason.REJECTED, errorDetails);
+            return new MarkDead(1, Reason.REJECTED, errorDetails);
         }
         if (HandlerErrorKind.isDiskFull(thrown)) {
-            return new RowDecision.Wait(0, DISK_FULL_RETRY, errorDetails, Outcome.UNAVAILABLE);
+            return new Wait(0, DISK_FULL_RETRY, errorDetails, Outcome.UNAVAILABLE);
         }
         return HandlerErrorKind.missingGrant(thrown).map(this::awaitGrant).orElseGet(() -> retryOrGiveUp(errorDetails));
     }
@@ -252,11 +264,11 @@ record FailurePolicy(
         Long since = row.progress().attempts() == 0 ? null : row.progress().firstFailedMillis();
         Duration waited = Duration.ofMillis(since == null ? 0 : Math.max(0, now.toEpochMilli() - since));
         if (waited.compareTo(handlerWait) >= 0) {
-            return new RowDecision.MarkDead(1, Reason.PAYLOAD_UNREADABLE, errorDetails);
+            return new MarkDead(1, Reason.PAYLOAD_UNREADABLE, errorDetails);
         }
         Duration delay =
                 Collections.min(List.of(SHORTEST_HANDLER_RETRY.plus(waited.dividedBy(4)), LONGEST_HANDLER_RETRY));
-        return new RowDecision.Wait(since == null ? 1 : 0, RetryTime.after(delay), errorDetails, Outcome.FAILED);
+        return new Wait(since == null ? 1 : 0, RetryTime.after(delay), errorDetails, Outcome.FAILED);
     }
 
     /**
@@ -267,27 +279,27 @@ record FailurePolicy(
         String message = mask.apply(dependency + " is unavailable");
         String stack = excerpt.isEmpty() ? "" : "%s: %s: %s".formatted(UNAVAILABLE_CLASS, message, excerpt);
         ErrorDetails errorDetails = new ErrorDetails(UNAVAILABLE_CLASS, message, stack);
-        return new RowDecision.Wait(0, RetryTime.after(wait), errorDetails, Outcome.UNAVAILABLE);
+        return new Wait(0, RetryTime.after(wait), errorDetails, Outcome.UNAVAILABLE);
     }
 
     private RowDecision awaitGrant(SQLException refusal) {
         String message =
                 mask.apply(String.valueOf(refusal.getMessage())) + "; GRANT that privilege to the handler's role";
         ErrorDetails errorDetails = ErrorDetails.of(MISSING_PRIVILEGE_CLASS, message);
-        return new RowDecision.Wait(0, MISSING_PRIVILEGE_RETRY, errorDetails, Outcome.UNAVAILABLE);
+        return new Wait(0, MISSING_PRIVILEGE_RETRY, errorDetails, Outcome.UNAVAILABLE);
     }
 
     private RowDecision afterReturnedFailure(Result.Failure failure) {
         ErrorDetails errorDetails = mask.detailsOf(RETURNED_FAILURE_CLASS, failure.reason());
         return failure.retryable()
                 ? retryOrGiveUp(errorDetails)
-                : new RowDecision.MarkDead(1, Reason.REJECTED, errorDetails);
+                : new MarkDead(1, Reason.REJECTED, errorDetails);
     }
 
     private RowDecision afterSnooze(Instant until) {
         // A past instant may be outside the range of timestamptz.
         Instant dueAt = until.isBefore(now) ? now : Collections.min(List.of(until, now.plus(Result.LONGEST_SNOOZE)));
-        return new RowDecision.Wait(0, RetryTime.at(dueAt.toEpochMilli()), null, Outcome.SNOOZED);
+        return new Wait(0, RetryTime.at(dueAt.toEpochMilli()), null, Outcome.SNOOZED);
     }
 
     private RowDecision retryOrGiveUp(ErrorDetails errorDetails) {
@@ -297,10 +309,10 @@ record FailurePolicy(
     private RowDecision retryOrGiveUp(ErrorDetails errorDetails, Duration leastWait) {
         int attempts = row.progress().attempts() + 1;
         if (attempts >= maxAttempts()) {
-            return new RowDecision.MarkDead(1, Reason.RETRIES_EXHAUSTED, errorDetails);
+            return new MarkDead(1, Reason.RETRIES_EXHAUSTED, errorDetails);
         }
         Duration wait = Collections.max(List.of(retry.waitAfter(attempts, jitter), leastWait));
-        return new RowDecision.Wait(1, RetryTime.after(wait), errorDetails, Outcome.FAILED);
+        return new Wait(1, RetryTime.after(wait), errorDetails, Outcome.FAILED);
     }
 
     private RetryTime backoff(int attempts) {

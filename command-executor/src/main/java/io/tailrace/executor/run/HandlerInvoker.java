@@ -176,7 +176,7 @@ public final class HandlerInvoker {
             started = true;
             try {
                 Result result = proceed(0);
-                if (session != null && result instanceof Result.Success) {
+                if (session != null && HandlerOutcome.completesRow(result)) {
                     session.connections.requireCommittable();
                     session.transaction.releaseRow();
                 }
@@ -203,7 +203,7 @@ public final class HandlerInvoker {
 
         /** Buffered writes reach the database while the outer interceptors' context, such as a tenant, still applies. */
         private Result flushed(Result result) throws SQLException {
-            if (session != null && result instanceof Result.Success) {
+            if (session != null && HandlerOutcome.completesRow(result)) {
                 session.transaction.flush();
             }
             return result;

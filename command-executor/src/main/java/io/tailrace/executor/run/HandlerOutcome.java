@@ -37,6 +37,15 @@ record HandlerOutcome(
     }
 
     boolean isSuccess() {
-        return result instanceof Result.Success && thrown == null && abortReason == HandlerWatchdog.AbortReason.NONE;
+        return completesRow(result) && thrown == null && abortReason == HandlerWatchdog.AbortReason.NONE;
+    }
+
+    /** Whether the result asks to commit the handler's writes. */
+    static boolean completesRow(@Nullable Result result) {
+        return switch (result) {
+            case Result.Success _ -> true;
+            case Result.Failure _, Result.Unavailable _, Result.Snooze _ -> false;
+            case null -> false;
+        };
     }
 }

@@ -2,6 +2,15 @@ package io.tailrace.executor.run;
 
 import io.tailrace.executor.claim.Claim;
 import io.tailrace.executor.claim.RowDecision;
+import io.tailrace.executor.claim.RowDecision.ClaimAgain;
+import io.tailrace.executor.claim.RowDecision.Complete;
+import io.tailrace.executor.claim.RowDecision.Forward;
+import io.tailrace.executor.claim.RowDecision.MarkDead;
+import io.tailrace.executor.claim.RowDecision.Pause;
+import io.tailrace.executor.claim.RowDecision.Readmit;
+import io.tailrace.executor.claim.RowDecision.Report;
+import io.tailrace.executor.claim.RowDecision.RunHandler;
+import io.tailrace.executor.claim.RowDecision.Wait;
 import io.tailrace.executor.connection.HandlerErrorKind;
 import io.tailrace.executor.connection.RowTransaction;
 import io.tailrace.executor.metrics.ExecutorMetrics.BackoffReason;
@@ -13,9 +22,9 @@ import org.slf4j.LoggerFactory;
 /** Runs the handler of a queued row that is alone in its transaction, and ends that transaction. Thread-safe. */
 record HandlerStep(WorkerContext context, HandlerInvoker invoker, RowClaimer claimer, RowStamper stamper) {
 
-    static final RowDecision LOST = new RowDecision.ClaimAgain(BackoffReason.LOST);
+    static final RowDecision LOST = new ClaimAgain(BackoffReason.LOST);
 
-    private static final RowDecision OUTAGE = new RowDecision.ClaimAgain(BackoffReason.OUTAGE);
+    private static final RowDecision OUTAGE = new ClaimAgain(BackoffReason.OUTAGE);
 
     /** A restart of the server costs a row one run, so only more of them suggest a cause in the row. */
     private static final int LOST_RUNS_TO_LOG = 3;
@@ -28,7 +37,7 @@ record HandlerStep(WorkerContext context, HandlerInvoker invoker, RowClaimer cla
     RowDecision run(
             RowTransaction transaction, KeyTurn turn, RowClaimer.Claimed claimed, @Nullable HandlerOutcome refusal) {
         Claim claim = claimed.claim();
-        RowDecision.RunHandler run = claimed.run();
+        RunHandler run = claimed.run();
         context.recordStart(turn.head(), claim);
         if (!turn.mayRun()) {
             return claimAgain(transaction, turn, LOST);
@@ -54,7 +63,7 @@ record HandlerStep(WorkerContext context, HandlerInvoker invoker, RowClaimer cla
     }
 
     private RowDecision end(
-            RowTransaction transaction, KeyTurn turn, Claim claim, RowDecision.RunHandler run, HandlerOutcome outcome) {
+            RowTransaction transaction, KeyTurn turn, Claim claim, RunHandler run, HandlerOutcome outcome) {
         if (outcome.isSuccess()) {
             return complete(transaction, turn, claim);
         }
@@ -73,7 +82,7 @@ record HandlerStep(WorkerContext context, HandlerInvoker invoker, RowClaimer cla
     private RowDecision complete(RowTransaction transaction, KeyTurn turn, Claim claim) {
         try {
             return stamper.complete(transaction, turn, claim)
-                    ? new RowDecision.Complete()
+                    ? new Complete()
                     : claimAgain(transaction, turn, policy(turn, claim).claimLost(null));
         } catch (SQLException thrown) {
             SQLException error = transaction.withSqlState(thrown);
@@ -118,11 +127,12 @@ record HandlerStep(WorkerContext context, HandlerInvoker invoker, RowClaimer cla
      * schedule_command} would promise its caller another run of a command that is about to die.
      */
     private static boolean stampsInPlace(RowTransaction transaction, Claim claim, RowDecision decision) {
-        return transaction.isManaged()
-                ? decision instanceof RowDecision.MarkDead
-                        && claim.request().event() == null
-                        && transaction.allowsOwnCommit()
-                : !(decision instanceof RowDecision.ClaimAgain);
+        return switch (decision) {
+            case MarkDead _ ->
+                !transaction.isManaged() || (claim.request().event() == null && transaction.allowsOwnCommit());
+            case ClaimAgain _ -> false;
+            case RunHandler _, Complete _, Report _, Forward _, Wait _, Pause _, Readmit _ -> !transaction.isManaged();
+        };
     }
 
     private FailurePolicy policy(KeyTurn turn, Claim claim) {
@@ -137,16 +147,20 @@ record HandlerStep(WorkerContext context, HandlerInvoker invoker, RowClaimer cla
     /** Gives up the transaction. A decision that needs a stamp is kept for the next claim, which takes the same locks and fence. */
     private RowDecision claimAgain(RowTransaction transaction, KeyTurn turn, RowDecision decision) {
         transaction.rollback();
-        if (decision instanceof RowDecision.ClaimAgain repeat) {
-            claimer.refundIfConnected(transaction, turn.head());
-            turn.repeat(repeat);
-        } else if (decision instanceof RowDecision.MarkDead) {
-            turn.state().postponeStamp(decision);
-            // Until the stamp, schedule_command takes the dying command for a waiting one.
-            turn.backOff(BackoffReason.UNSTAMPED, 1);
-        } else {
-            turn.state().postponeStamp(decision);
-            turn.backOff(BackoffReason.UNSTAMPED);
+        switch (decision) {
+            case ClaimAgain repeat -> {
+                claimer.refundIfConnected(transaction, turn.head());
+                turn.repeat(repeat);
+            }
+            case MarkDead _ -> {
+                turn.state().postponeStamp(decision);
+                // Until the stamp, schedule_command takes the dying command for a waiting one.
+                turn.backOff(BackoffReason.UNSTAMPED, 1);
+            }
+            case RunHandler _, Complete _, Report _, Forward _, Wait _, Pause _, Readmit _ -> {
+                turn.state().postponeStamp(decision);
+                turn.backOff(BackoffReason.UNSTAMPED);
+            }
         }
         return decision;
     }

@@ -74,20 +74,32 @@ final class KeyTurn {
         return admission;
     }
 
+    /** Null if the limits have refused the row. */
+    @Nullable
+    Permit permit() {
+        return switch (admission) {
+            case Permit permit -> permit;
+            case Admission.Wait _, Admission.Park _ -> null;
+        };
+    }
+
     /** See {@link Permit#isValid}. */
     boolean mayRun() {
-        return admission instanceof Permit permit && permit.isValid();
+        Permit permit = permit();
+        return permit != null && permit.isValid();
     }
 
     /** See {@link Permit#start}. */
     void startRun() {
-        if (admission instanceof Permit permit) {
+        Permit permit = permit();
+        if (permit != null) {
             permit.start();
         }
     }
 
     void releasePermit() {
-        if (admission instanceof Permit permit) {
+        Permit permit = permit();
+        if (permit != null) {
             permit.release();
         }
     }

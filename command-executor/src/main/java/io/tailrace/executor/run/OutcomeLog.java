@@ -7,6 +7,15 @@ import io.tailrace.contract.retry.ErrorDetails;
 import io.tailrace.executor.claim.Claim;
 import io.tailrace.executor.claim.ClaimedRow;
 import io.tailrace.executor.claim.RowDecision;
+import io.tailrace.executor.claim.RowDecision.ClaimAgain;
+import io.tailrace.executor.claim.RowDecision.Complete;
+import io.tailrace.executor.claim.RowDecision.Forward;
+import io.tailrace.executor.claim.RowDecision.MarkDead;
+import io.tailrace.executor.claim.RowDecision.Pause;
+import io.tailrace.executor.claim.RowDecision.Readmit;
+import io.tailrace.executor.claim.RowDecision.Report;
+import io.tailrace.executor.claim.RowDecision.RunHandler;
+import io.tailrace.executor.claim.RowDecision.Wait;
 import io.tailrace.executor.claim.Stamp;
 import io.tailrace.executor.metrics.ExecutorMetrics;
 import io.tailrace.executor.metrics.ExecutorMetrics.Outcome;
@@ -117,8 +126,11 @@ public final class OutcomeLog {
         if (errorDetails != null && FAILED_OUTCOMES.contains(decision.outcome())) {
             metrics.recordFailure(label(row.name()), causeForHistory(errorDetails));
         }
-        Optional<String> limit =
-                decision instanceof RowDecision.Pause pause ? LimitConfig.limitOfHold(pause.name()) : Optional.empty();
+        Optional<String> limit = switch (decision) {
+            case Pause(String name, _) -> LimitConfig.limitOfHold(name);
+            case RunHandler _, Complete _, Report _, Forward _, Wait _, MarkDead _, Readmit _, ClaimAgain _ ->
+                Optional.empty();
+        };
         limit.ifPresentOrElse(metrics::recordParked, () -> count(row.name(), decision.outcome()));
         if (decision.outcome() == Outcome.UNAVAILABLE && errorDetails != null) {
             unavailableRows.record(
@@ -127,28 +139,32 @@ public final class OutcomeLog {
             unavailableRows.clear(stamp.id());
         }
         String subject = handlers.isCommands() ? "Command" : "Event of " + handlers.channel();
-        if (decision instanceof RowDecision.MarkDead dead) {
-            metrics.recordAttempts(label(row.name()), dead.attemptsUsed());
-            LOG.error(
-                    "{} is dead{}: {} reason={} attempts={} error={}",
-                    subject,
-                    stopsKey ? ", and blocks its ordering key until an operator acts" : "",
-                    describe(row, stamp),
-                    dead.reason(),
-                    stamp.attempts(),
-                    causeForLog(dead.errorDetails()),
-                    HandlerFailure.of(dead.errorDetails()));
-        } else if (decision instanceof RowDecision.Wait wait) {
-            metrics.recordAttempts(label(row.name()), wait.attemptsUsed());
-            if (wait.attemptsUsed() > 0 && errorDetails != null) {
-                LOG.info(
-                        "{} failed and will be retried: {} attempt={} waitMs={} error={}; see last_error of its row",
+        switch (decision) {
+            case MarkDead dead -> {
+                metrics.recordAttempts(label(row.name()), dead.attemptsUsed());
+                LOG.error(
+                        "{} is dead{}: {} reason={} attempts={} error={}",
                         subject,
+                        stopsKey ? ", and blocks its ordering key until an operator acts" : "",
                         describe(row, stamp),
+                        dead.reason(),
                         stamp.attempts(),
-                        stamp.waitMillis(),
-                        causeForLog(errorDetails));
+                        causeForLog(dead.errorDetails()),
+                        HandlerFailure.of(dead.errorDetails()));
             }
+            case Wait wait -> {
+                metrics.recordAttempts(label(row.name()), wait.attemptsUsed());
+                if (wait.attemptsUsed() > 0 && errorDetails != null) {
+                    LOG.info(
+                            "{} failed and will be retried: {} attempt={} waitMs={} error={}; see last_error of its row",
+                            subject,
+                            describe(row, stamp),
+                            stamp.attempts(),
+                            stamp.waitMillis(),
+                            causeForLog(errorDetails));
+                }
+            }
+            case RunHandler _, Complete _, Report _, Forward _, Pause _, Readmit _, ClaimAgain _ -> {}
         }
         if (errorDetails != null && FAILURES.isDebugEnabled() && FAILED_OUTCOMES.contains(decision.outcome())) {
             // Indented, so that no line of a message looks like a log entry.

@@ -8,6 +8,15 @@ import io.tailrace.executor.claim.ClaimedRow;
 import io.tailrace.executor.claim.EventContent;
 import io.tailrace.executor.claim.RetryTime;
 import io.tailrace.executor.claim.RowDecision;
+import io.tailrace.executor.claim.RowDecision.ClaimAgain;
+import io.tailrace.executor.claim.RowDecision.Complete;
+import io.tailrace.executor.claim.RowDecision.Forward;
+import io.tailrace.executor.claim.RowDecision.MarkDead;
+import io.tailrace.executor.claim.RowDecision.Pause;
+import io.tailrace.executor.claim.RowDecision.Readmit;
+import io.tailrace.executor.claim.RowDecision.Report;
+import io.tailrace.executor.claim.RowDecision.RunHandler;
+import io.tailrace.executor.claim.RowDecision.Wait;
 import io.tailrace.executor.claim.RowTable;
 import io.tailrace.executor.claim.Stamp;
 import io.tailrace.executor.connection.RowTransaction;
@@ -47,10 +56,10 @@ final class RowClaimer {
 
     private static final String WORKER_DIED_ERROR = RowDecision.formatLastError(FailurePolicy.WORKER_DIED);
 
-    private static final RowDecision REPORT = new RowDecision.Report();
+    private static final RowDecision REPORT = new Report();
 
     private static final RowDecision ENTER_LANE =
-            new RowDecision.Wait(0, RetryTime.after(Duration.ZERO), null, Outcome.SNOOZED);
+            new Wait(0, RetryTime.after(Duration.ZERO), null, Outcome.SNOOZED);
 
     private static final int MAX_LOGGED_ROWS = 1_000;
 
@@ -72,8 +81,8 @@ final class RowClaimer {
     /** A claim in an open transaction, and the next action for its row. */
     record Claimed(Claim claim, RowDecision decision) {
         /** The decision of a claim that is known to run its handler. */
-        RowDecision.RunHandler run() {
-            return (RowDecision.RunHandler) decision;
+        RunHandler run() {
+            return (RunHandler) decision;
         }
     }
 
@@ -112,17 +121,18 @@ final class RowClaimer {
     /** @param locked the claim of the turn's head */
     Claimed decide(Connection connection, KeyTurn turn, Claim locked) throws SQLException {
         RowTask task = turn.head();
-        Admission admission = turn.admission();
         Claim claim = claimAgainIfCrashed(connection, locked);
         logDelay(connection, task, claim.verdict());
         reusedIds.check(connection, claim);
         channel.secrets().catchUp(connection, task);
         RowDecision withoutRun = switch (claim.verdict()) {
             case BUSY, UNSEEN, EARLY, GONE, SETTLED, REPEAT, DEAD, BEHIND -> REPORT;
-            case EXPIRED ->
-                ClaimState.of(task).phase() instanceof ClaimState.Unstamped lostRequest
-                        ? lostRequest.decision()
+            case EXPIRED -> {
+                RowDecision lostRequest = ClaimState.of(task).postponedDecision();
+                yield lostRequest != null
+                        ? lostRequest
                         : channel.policy(claim, task).leaseExpired();
+            }
             case RUN -> earlierDecision(task, claim);
         };
         if (withoutRun != null) {
@@ -140,19 +150,27 @@ final class RowClaimer {
             return new Claimed(claim, channel.policy(claim, task).payloadUnreachable());
         }
         RowDecision decision = findHandler(connection, task, claim);
-        if (decision instanceof RowDecision.RunHandler found
-                && !(admission instanceof Permit permit && permit.covers(flowOf(claim)))) {
-            return new Claimed(claim, withoutPermit(connection, task, flowOf(claim), found, admission));
+        return switch (decision) {
+            case RunHandler run -> prepareRun(connection, turn, task, claim, run);
+            case Complete _, Report _, Forward _, Wait _, Pause _, MarkDead _, Readmit _, ClaimAgain _ ->
+                new Claimed(claim, decision);
+        };
+    }
+
+    private Claimed prepareRun(Connection connection, KeyTurn turn, RowTask task, Claim claim, RunHandler run)
+            throws SQLException {
+        Permit permit = turn.permit();
+        if (permit == null || !permit.covers(flowOf(claim))) {
+            return new Claimed(claim, withoutPermit(connection, task, flowOf(claim), run, turn.admission()));
         }
         // For an external handler the lease counts the attempt after a crash.
-        if (decision instanceof RowDecision.RunHandler run
-                && !(run.handler() instanceof ExternalHandler)
+        if (!(run.handler() instanceof ExternalHandler)
                 && task.isSuspect()
                 && ClaimState.of(task).provisionalFailure() == null) {
             commitProvisionalFailure(connection, task, claim);
             return claim(connection, turn);
         }
-        return new Claimed(claim, decision);
+        return new Claimed(claim, run);
     }
 
     static Flow flowOf(Claim claim) {
@@ -160,18 +178,20 @@ final class RowClaimer {
     }
 
     private RowDecision withoutPermit(
-            Connection connection, RowTask task, Flow ofRow, RowDecision.RunHandler run, Admission admission)
+            Connection connection, RowTask task, Flow ofRow, RunHandler run, Admission admission)
             throws SQLException {
-        if (!(admission instanceof Admission.Park refusal) || !ofRow.equals(task.flow())) {
+        switch (admission) {
+            case Admission.Park refusal when ofRow.equals(task.flow()) -> {
+                if (!run.probe()) {
+                    return context.limits().park(connection, refusal, ofRow);
+                }
+                // The circuit breaker waits for this very row.
+                task.neverPark();
+            }
             // The limits allowed only a claim, or the record has another name or tenant than its row.
-            task.correctFlow(ofRow);
-        } else if (run.probe()) {
-            // The circuit breaker waits for this very row.
-            task.neverPark();
-        } else {
-            return context.limits().park(connection, refusal, ofRow);
+            case Permit _, Admission.Wait _, Admission.Park _ -> task.correctFlow(ofRow);
         }
-        return new RowDecision.Readmit();
+        return new Readmit();
     }
 
     private Claim claimAgainIfCrashed(Connection connection, Claim claim) throws SQLException {
@@ -190,8 +210,9 @@ final class RowClaimer {
         if (task.record().row().rejected()) {
             return channel.policy(claim, task).rejectedByRouter(task.record().headers());
         }
-        if (ClaimState.of(task).phase() instanceof ClaimState.Unstamped unstamped) {
-            return unstamped.decision();
+        RowDecision postponed = ClaimState.of(task).postponedDecision();
+        if (postponed != null) {
+            return postponed;
         }
         if (crashedInLastAttempt(claim.requireRow())) {
             return FailurePolicy.CRASHED_IN_LAST_ATTEMPT;
@@ -232,12 +253,14 @@ final class RowClaimer {
         }
         RowDecision decision = channel.policy(claim, task)
                 .handlerMissing(wait, context.pauses().describeMissingHandler(name));
-        if (decision instanceof RowDecision.Pause) {
-            // Commits with the stamp.
-            context.pauses().pauseForMissingHandler(connection, name);
-            return new RowDecision.Pause(name, decision.errorDetails());
-        }
-        return decision;
+        return switch (decision) {
+            case Pause pause -> {
+                // Commits with the stamp.
+                context.pauses().pauseForMissingHandler(connection, name);
+                yield new Pause(name, pause.errorDetails());
+            }
+            case RunHandler _, Complete _, Report _, Forward _, Wait _, MarkDead _, Readmit _, ClaimAgain _ -> decision;
+        };
     }
 
     private boolean crashedInLastAttempt(ClaimedRow row) {

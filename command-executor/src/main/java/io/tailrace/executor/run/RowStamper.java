@@ -7,6 +7,15 @@ import io.tailrace.executor.claim.ClaimedRow;
 import io.tailrace.executor.claim.CommandTable;
 import io.tailrace.executor.claim.RetryTime;
 import io.tailrace.executor.claim.RowDecision;
+import io.tailrace.executor.claim.RowDecision.ClaimAgain;
+import io.tailrace.executor.claim.RowDecision.Complete;
+import io.tailrace.executor.claim.RowDecision.Forward;
+import io.tailrace.executor.claim.RowDecision.MarkDead;
+import io.tailrace.executor.claim.RowDecision.Pause;
+import io.tailrace.executor.claim.RowDecision.Readmit;
+import io.tailrace.executor.claim.RowDecision.Report;
+import io.tailrace.executor.claim.RowDecision.RunHandler;
+import io.tailrace.executor.claim.RowDecision.Wait;
 import io.tailrace.executor.claim.RowTable;
 import io.tailrace.executor.claim.Stamp;
 import io.tailrace.executor.connection.RowTransaction;
@@ -16,7 +25,6 @@ import io.tailrace.executor.metrics.ExecutorMetrics.Outcome;
 import io.tailrace.executor.queue.DueRecord;
 import io.tailrace.executor.queue.RowTask;
 import io.tailrace.executor.reply.ExecutorReply;
-import io.tailrace.executor.run.KeyTurn.Report;
 import io.tailrace.postgres.Commits;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -29,6 +37,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.UUID;
+import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -124,7 +133,11 @@ final class RowStamper {
         if (table instanceof CommandTable commands && commands.cancelIfRequested(connection, claim, decision)) {
             alreadyDone(connection, turn, claim);
             log.cancelled(claim, decision);
-            return decision instanceof RowDecision.MarkDead dead ? asFailure(dead) : decision;
+            return switch (decision) {
+                case MarkDead dead -> asFailure(dead);
+                case RunHandler _, Complete _, Report _, Forward _, Wait _, Pause _, Readmit _, ClaimAgain _ ->
+                    decision;
+            };
         }
         carryOut(connection, turn, claim, decision);
         return decision;
@@ -135,49 +148,68 @@ final class RowStamper {
      * pool.
      */
     RowDecision foresee(Claim claim, RowDecision decision) {
-        if (hasInterceptors && decision instanceof RowDecision.MarkDead dead && table instanceof CommandTable rows) {
+        return switch (decision) {
+            case MarkDead dead -> hasInterceptors && isCancelRequested(claim) ? asFailure(dead) : decision;
+            case RunHandler _, Complete _, Report _, Forward _, Wait _, Pause _, Readmit _, ClaimAgain _ -> decision;
+        };
+    }
+
+    private boolean isCancelRequested(Claim claim) {
+        if (table instanceof CommandTable rows) {
             try (Connection connection = context.pool().getConnection()) {
-                return rows.isCancelRequested(connection, claim.id()) ? asFailure(dead) : decision;
+                return rows.isCancelRequested(connection, claim.id());
             } catch (SQLException e) {
                 LOG.debug("Cannot read whether a failed command is to be cancelled: rowId={}", claim.id(), e);
             }
         }
-        return decision;
+        return false;
     }
 
     /** A cancelled command gets no dead letter. Stamping this decision cancels it too, because no request is withdrawn. */
-    private static RowDecision asFailure(RowDecision.MarkDead dead) {
+    private static RowDecision asFailure(MarkDead dead) {
         RetryTime now = RetryTime.after(Duration.ZERO);
-        return new RowDecision.Wait(dead.attemptsUsed(), now, dead.errorDetails(), Outcome.FAILED);
+        return new Wait(dead.attemptsUsed(), now, dead.errorDetails(), Outcome.FAILED);
     }
 
     private void carryOut(Connection connection, KeyTurn turn, Claim claim, RowDecision decision) throws SQLException {
-        DueRecord record = turn.head().record();
-        if (decision instanceof RowDecision.Report) {
-            report(connection, turn, claim);
-            return;
-        }
-        if (decision instanceof RowDecision.Forward to) {
-            connection.rollback();
-            reply(turn, ExecutorReply.forwarded(record, to.partition(), to.forwardedBy()));
-            return;
-        }
-        ClaimedRow row = claim.requireRow();
-        boolean stopsKey =
-                decision instanceof RowDecision.MarkDead && context.channel().stopsKey(claim);
-        Stamp stamp = table.stamp(connection, claim, decision, stopsKey).orElseThrow(RowStamper::claimLost);
-        if (decision instanceof RowDecision.MarkDead dead) {
-            ExecutorReply reply = ExecutorReply.dead(record, row, stamp, dead.reason(), dead.errorDetails());
-            commit(connection, turn, stopsKey ? reply.withStopsKey() : reply, Map.of());
-        } else {
-            ExecutorReply reply = ExecutorReply.waiting(record, row, stamp, decision.errorDetails());
-            if (decision instanceof RowDecision.Pause) {
-                reply = reply.withDueSince(
-                        record.dueSince(context.channel().clock().millis(), row.lagMillis()));
+        switch (decision) {
+            case Report _ -> report(connection, turn, claim);
+            case Forward(TopicPartition partition, String forwardedBy) -> {
+                DueRecord record = turn.head().record();
+                connection.rollback();
+                reply(turn, ExecutorReply.forwarded(record, partition, forwardedBy));
             }
-            commitWaiting(connection, turn, claim, stamp.place(), reply);
+            case MarkDead dead -> stampDead(connection, turn, claim, dead);
+            case Pause _ -> stampWaiting(connection, turn, claim, decision, true);
+            case Wait _ -> stampWaiting(connection, turn, claim, decision, false);
+            // The table stores nothing for these, so they end as a lost claim.
+            case RunHandler _, Complete _, Readmit _, ClaimAgain _ ->
+                stampWaiting(connection, turn, claim, decision, false);
         }
-        log.stamped(row, stamp, decision, stopsKey);
+    }
+
+    private void stampDead(Connection connection, KeyTurn turn, Claim claim, MarkDead dead) throws SQLException {
+        DueRecord record = turn.head().record();
+        ClaimedRow row = claim.requireRow();
+        boolean stopsKey = context.channel().stopsKey(claim);
+        Stamp stamp = table.stamp(connection, claim, dead, stopsKey).orElseThrow(RowStamper::claimLost);
+        ExecutorReply reply = ExecutorReply.dead(record, row, stamp, dead.reason(), dead.errorDetails());
+        commit(connection, turn, stopsKey ? reply.withStopsKey() : reply, Map.of());
+        log.stamped(row, stamp, dead, stopsKey);
+    }
+
+    /** @param staysDue whether the reply says since when the row has been due */
+    private void stampWaiting(Connection connection, KeyTurn turn, Claim claim, RowDecision decision, boolean staysDue)
+            throws SQLException {
+        DueRecord record = turn.head().record();
+        ClaimedRow row = claim.requireRow();
+        Stamp stamp = table.stamp(connection, claim, decision, false).orElseThrow(RowStamper::claimLost);
+        ExecutorReply reply = ExecutorReply.waiting(record, row, stamp, decision.errorDetails());
+        if (staysDue) {
+            reply = reply.withDueSince(record.dueSince(context.channel().clock().millis(), row.lagMillis()));
+        }
+        commitWaiting(connection, turn, claim, stamp.place(), reply);
+        log.stamped(row, stamp, decision, false);
     }
 
     /** The queued rows of a waiting row's key are stamped as blocked in the same transaction. */
@@ -242,7 +274,7 @@ final class RowStamper {
             ExecutorReply dead = table.isAnnounced(connection, record.row()) ? stored.asAnnounced() : stored;
             // The row decides: the configuration may have changed, or an operator has skipped the row.
             ExecutorReply reply = table.stopsKey(connection, record.row()) ? dead.withStopsKey() : dead;
-            Report report = new Report(reply, OptionalLong.of(System.nanoTime()), false);
+            KeyTurn.Report report = new KeyTurn.Report(reply, OptionalLong.of(System.nanoTime()), false);
             Commits.confirmLockedRow(connection);
             turn.finish(turn.head(), report);
         } else if (ExecutorReply.wasRescheduled(record, row)) {
@@ -310,13 +342,13 @@ final class RowStamper {
         OptionalLong asOf = OptionalLong.of(System.nanoTime());
         Commits.commit(connection);
         if (reply != null) {
-            turn.finish(turn.head(), new Report(reply, asOf, false));
+            turn.finish(turn.head(), new KeyTurn.Report(reply, asOf, false));
         }
-        blocked.forEach((task, behind) -> turn.finish(task, new Report(behind, asOf, true)));
+        blocked.forEach((task, behind) -> turn.finish(task, new KeyTurn.Report(behind, asOf, true)));
     }
 
     private void rollback(Connection connection, KeyTurn turn, ExecutorReply reply) throws SQLException {
-        Report report = new Report(reply, OptionalLong.of(System.nanoTime()), false);
+        KeyTurn.Report report = new KeyTurn.Report(reply, OptionalLong.of(System.nanoTime()), false);
         connection.rollback();
         turn.finish(turn.head(), report);
     }
@@ -329,7 +361,7 @@ final class RowStamper {
 
     /** Finishes the head with a reply that never becomes outdated, or without a reply. */
     private void reply(KeyTurn turn, @Nullable ExecutorReply reply) {
-        turn.finish(turn.head(), new Report(reply, OptionalLong.empty(), false));
+        turn.finish(turn.head(), new KeyTurn.Report(reply, OptionalLong.empty(), false));
     }
 
     /** The claim holds the row lock, so this means a bug or a write that bypassed the SQL functions. */

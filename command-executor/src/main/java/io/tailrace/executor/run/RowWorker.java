@@ -2,6 +2,15 @@ package io.tailrace.executor.run;
 
 import io.tailrace.executor.claim.Claim;
 import io.tailrace.executor.claim.RowDecision;
+import io.tailrace.executor.claim.RowDecision.ClaimAgain;
+import io.tailrace.executor.claim.RowDecision.Complete;
+import io.tailrace.executor.claim.RowDecision.Forward;
+import io.tailrace.executor.claim.RowDecision.MarkDead;
+import io.tailrace.executor.claim.RowDecision.Pause;
+import io.tailrace.executor.claim.RowDecision.Readmit;
+import io.tailrace.executor.claim.RowDecision.Report;
+import io.tailrace.executor.claim.RowDecision.RunHandler;
+import io.tailrace.executor.claim.RowDecision.Wait;
 import io.tailrace.executor.connection.HandlerErrorKind;
 import io.tailrace.executor.connection.RowTransaction;
 import io.tailrace.executor.handler.ExternalHandler;
@@ -62,18 +71,23 @@ public final class RowWorker {
     /** Returns the delay before the queue runs again, or the last one to which the worker has passed on. */
     public Duration run(KeyQueue queue) {
         Admission admission = context.admit(queue.head());
-        if (admission instanceof Permit permit) {
-            try {
-                return sharing.run(queue, permit) ? Duration.ZERO : runAlone(queue, permit);
-            } finally {
-                permit.release();
-            }
-        }
-        return admission instanceof Admission.Wait ? Duration.ZERO : runAlone(queue, admission);
+        return switch (admission) {
+            case Permit permit -> runPermitted(queue, permit);
+            case Admission.Wait _ -> Duration.ZERO;
+            case Admission.Park _ -> runAlone(queue, admission);
+        };
     }
 
     public void onDropped(List<RowTask> tasks) {
         claimer.refundAll(tasks);
+    }
+
+    private Duration runPermitted(KeyQueue queue, Permit permit) {
+        try {
+            return sharing.run(queue, permit) ? Duration.ZERO : runAlone(queue, permit);
+        } finally {
+            permit.release();
+        }
     }
 
     private Duration runAlone(KeyQueue queue, Admission admission) {
@@ -93,25 +107,31 @@ public final class RowWorker {
     }
 
     private void runExternal(KeyTurn turn) {
-        if (turn.state().phase() instanceof ClaimState.WithLease) {
-            onPool(turn, connection -> external.stamp(connection, turn));
-            return;
+        switch (turn.state().phase()) {
+            case ClaimState.WithLease _ -> onPool(turn, connection -> external.stamp(connection, turn));
+            case ClaimState.Due _, ClaimState.Unstamped _ -> claimExternal(turn);
         }
+    }
+
+    private void claimExternal(KeyTurn turn) {
         onPool(turn, connection -> claimToRun(connection, turn));
-        // After a backoff the commit of a lease is in doubt, so its handler must not run.
-        if (!(turn.state().phase() instanceof ClaimState.Leased leased)
-                || !turn.delay().isZero()) {
-            return;
+        switch (turn.state().phase()) {
+            // After a backoff the commit of a lease is in doubt, so its handler must not run.
+            case ClaimState.Leased(ExternalRun run) when turn.delay().isZero() -> callAndStamp(turn, run);
+            case ClaimState.Due _, ClaimState.Unstamped _, ClaimState.Leased _, ClaimState.Called _ -> {}
         }
+    }
+
+    private void callAndStamp(KeyTurn turn, ExternalRun run) {
         // Without a call, the stamp only returns the lease.
         if (turn.mayRun()) {
             external.call(turn);
         }
-        if (!leased.run().isJobLikelyRunning()) {
+        if (!run.isJobLikelyRunning()) {
             turn.releasePermit();
         }
         onPool(turn, connection -> external.stamp(connection, turn));
-        leased.run().awaitJob(watchdog);
+        run.awaitJob(watchdog);
     }
 
     private void runPooled(Connection connection, KeyTurn turn) throws SQLException {
@@ -137,18 +157,19 @@ public final class RowWorker {
     /** Returns true if a transactional handler is to run, and otherwise carries out the decision. */
     private boolean isToRun(Connection connection, KeyTurn turn, Claimed claimed) throws SQLException {
         Claim claim = claimed.claim();
-        if (claimed.decision() instanceof RowDecision.Readmit) {
-            connection.rollback();
-        } else if (!(claimed.decision() instanceof RowDecision.RunHandler run)) {
-            stamper.stamp(connection, turn, claim, claimed.decision());
-        } else if ((run.handler() instanceof ExternalHandler) != turn.isExternal()) {
-            // The record has another name than its row, and so has reached the wrong kind of worker.
-            connection.rollback();
-            turn.head().correctFlow(RowClaimer.flowOf(claim));
-        } else if (turn.isExternal()) {
-            external.lease(connection, turn, claim, run);
-        } else {
-            return true;
+        switch (claimed.decision()) {
+            case Readmit _ -> connection.rollback();
+            case RunHandler run when (run.handler() instanceof ExternalHandler) != turn.isExternal() -> {
+                // The record has another name than its row, and so has reached the wrong kind of worker.
+                connection.rollback();
+                turn.head().correctFlow(RowClaimer.flowOf(claim));
+            }
+            case RunHandler run when turn.isExternal() -> external.lease(connection, turn, claim, run);
+            case RunHandler _ -> {
+                return true;
+            }
+            case Complete _, Report _, Forward _, Wait _, Pause _, MarkDead _, ClaimAgain _ ->
+                stamper.stamp(connection, turn, claim, claimed.decision());
         }
         return false;
     }
@@ -231,9 +252,14 @@ public final class RowWorker {
 
     /** Empty unless a transactional handler is to run. */
     private Optional<RunDetails> describe(Claimed claimed) {
-        return claimed.decision() instanceof RowDecision.RunHandler run && !(run.handler() instanceof ExternalHandler)
-                ? Optional.of(chain.describe(claimed.claim(), run.handler()))
-                : Optional.empty();
+        return switch (claimed.decision()) {
+            case RunHandler run ->
+                run.handler() instanceof ExternalHandler
+                        ? Optional.empty()
+                        : Optional.of(chain.describe(claimed.claim(), run.handler()));
+            case Complete _, Report _, Forward _, Wait _, Pause _, MarkDead _, Readmit _, ClaimAgain _ ->
+                Optional.empty();
+        };
     }
 
     private interface PoolAction {

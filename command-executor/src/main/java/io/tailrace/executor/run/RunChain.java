@@ -2,6 +2,15 @@ package io.tailrace.executor.run;
 
 import io.tailrace.executor.claim.Claim;
 import io.tailrace.executor.claim.RowDecision;
+import io.tailrace.executor.claim.RowDecision.ClaimAgain;
+import io.tailrace.executor.claim.RowDecision.Complete;
+import io.tailrace.executor.claim.RowDecision.Forward;
+import io.tailrace.executor.claim.RowDecision.MarkDead;
+import io.tailrace.executor.claim.RowDecision.Pause;
+import io.tailrace.executor.claim.RowDecision.Readmit;
+import io.tailrace.executor.claim.RowDecision.Report;
+import io.tailrace.executor.claim.RowDecision.RunHandler;
+import io.tailrace.executor.claim.RowDecision.Wait;
 import io.tailrace.executor.handler.CommandHandler;
 import io.tailrace.executor.handler.RunInterceptor;
 import io.tailrace.executor.handler.RunOutcome;
@@ -18,7 +27,7 @@ import org.slf4j.MDC;
 /** Calls the application's {@link RunInterceptor}s around one attempt, and ensures that the attempt ends once. Immutable. */
 final class RunChain {
     /** What an attempt returns if its row did not run. */
-    static final RowDecision SKIPPED = new RowDecision.Report();
+    static final RowDecision SKIPPED = new Report();
 
     private static final Logger LOG = LoggerFactory.getLogger(RunChain.class);
 
@@ -76,18 +85,17 @@ final class RunChain {
     }
 
     private static RunOutcome outcomeOf(RowDecision decision) {
-        if (decision instanceof RowDecision.Complete) {
-            return RunOutcome.COMPLETED;
-        }
-        if (decision.equals(SKIPPED)) {
-            return RunOutcome.SKIPPED;
-        }
-        RunOutcome.Status status = RunOutcome.Status.POSTPONED;
-        if (decision instanceof RowDecision.MarkDead) {
-            status = RunOutcome.Status.DEAD;
-        } else if (decision instanceof RowDecision.Wait wait && wait.attemptsUsed() > 0) {
-            status = RunOutcome.Status.FAILED;
-        }
+        return switch (decision) {
+            case Complete _ -> RunOutcome.COMPLETED;
+            case Report _ -> RunOutcome.SKIPPED;
+            case MarkDead _ -> withError(RunOutcome.Status.DEAD, decision);
+            case Wait wait when wait.attemptsUsed() > 0 -> withError(RunOutcome.Status.FAILED, decision);
+            case RunHandler _, Forward _, Wait _, Pause _, Readmit _, ClaimAgain _ ->
+                withError(RunOutcome.Status.POSTPONED, decision);
+        };
+    }
+
+    private static RunOutcome withError(RunOutcome.Status status, RowDecision decision) {
         return new RunOutcome(
                 status,
                 Optional.ofNullable(decision.errorDetails()).map(error -> error.errorClass() + ": " + error.message()));
@@ -152,7 +160,7 @@ final class RunChain {
                 decision = attempt.run(refusal);
             } catch (RuntimeException | Error e) {
                 bug = e;
-                decision = new RowDecision.ClaimAgain(BackoffReason.LOST);
+                decision = new ClaimAgain(BackoffReason.LOST);
             }
         }
     }

@@ -6,6 +6,15 @@ import io.tailrace.executor.claim.Claim;
 import io.tailrace.executor.claim.ClaimRequest;
 import io.tailrace.executor.claim.RetryTime;
 import io.tailrace.executor.claim.RowDecision;
+import io.tailrace.executor.claim.RowDecision.ClaimAgain;
+import io.tailrace.executor.claim.RowDecision.Complete;
+import io.tailrace.executor.claim.RowDecision.Forward;
+import io.tailrace.executor.claim.RowDecision.MarkDead;
+import io.tailrace.executor.claim.RowDecision.Pause;
+import io.tailrace.executor.claim.RowDecision.Readmit;
+import io.tailrace.executor.claim.RowDecision.Report;
+import io.tailrace.executor.claim.RowDecision.RunHandler;
+import io.tailrace.executor.claim.RowDecision.Wait;
 import io.tailrace.executor.connection.HandlerErrorKind;
 import io.tailrace.executor.connection.RowTransaction;
 import io.tailrace.executor.handler.CommandHandler;
@@ -45,15 +54,19 @@ public record SingleRowRunner(Channel channel, HandlerInvoker invoker, CommitAct
 
         /** Whether the row ran and was not completed. */
         public boolean isUnsuccessful() {
-            return claim.verdict() == Claim.Verdict.RUN && !(decision instanceof RowDecision.Complete);
+            return claim.verdict() == Claim.Verdict.RUN && !isCompleted(decision);
         }
 
         /** Returns the outcome, which may not be stamped yet. Empty if the row did not run or the connection was lost. */
         public Optional<Outcome> outcome() {
-            if (claim.verdict() != Claim.Verdict.RUN || decision instanceof RowDecision.ClaimAgain) {
+            if (claim.verdict() != Claim.Verdict.RUN) {
                 return Optional.empty();
             }
-            return Optional.of(decision.outcome());
+            return switch (decision) {
+                case ClaimAgain _ -> Optional.empty();
+                case RunHandler _, Complete _, Report _, Forward _, Wait _, Pause _, MarkDead _, Readmit _ ->
+                    Optional.of(decision.outcome());
+            };
         }
 
         /** Returns the error of a failed run, with the row's secrets masked. */
@@ -64,7 +77,11 @@ public record SingleRowRunner(Channel channel, HandlerInvoker invoker, CommitAct
 
         /** Returns the dead-letter reason, or empty if the row was not given up. */
         public Optional<Reason> reason() {
-            return decision instanceof RowDecision.MarkDead dead ? Optional.of(dead.reason()) : Optional.empty();
+            return switch (decision) {
+                case MarkDead dead -> Optional.of(dead.reason());
+                case RunHandler _, Complete _, Report _, Forward _, Wait _, Pause _, Readmit _, ClaimAgain _ ->
+                    Optional.empty();
+            };
         }
     }
 
@@ -123,10 +140,12 @@ public record SingleRowRunner(Channel channel, HandlerInvoker invoker, CommitAct
     /** Stamps the run in the same transaction, if it was unsuccessful. */
     public void stamp(Connection connection, RunResult result) throws SQLException {
         Claim claim = result.claim();
-        RowDecision decision = result.decision instanceof RowDecision.Wait wait
-                ? new RowDecision.Wait(
-                        wait.attemptsUsed(), toDelay(wait.retryTime()), wait.errorDetails(), wait.outcome())
-                : result.decision;
+        RowDecision decision = switch (result.decision) {
+            case Wait wait ->
+                new Wait(wait.attemptsUsed(), toDelay(wait.retryTime()), wait.errorDetails(), wait.outcome());
+            case RunHandler _, Complete _, Report _, Forward _, Pause _, MarkDead _, Readmit _, ClaimAgain _ ->
+                result.decision;
+        };
         if (result.isUnsuccessful()) {
             channel.table().stamp(connection, claim, decision, channel.stopsKey(claim));
         }
@@ -161,7 +180,7 @@ public record SingleRowRunner(Channel channel, HandlerInvoker invoker, CommitAct
                 return policy(claim).afterRun(outcome, invoker.undo(transaction, outcome));
             }
             RowDecision decision = complete(transaction, claim);
-            if (!(decision instanceof RowDecision.Complete) && !transaction.isManaged()) {
+            if (!isCompleted(decision) && !transaction.isManaged()) {
                 invoker.undo(transaction, outcome);
             }
             return decision;
@@ -183,10 +202,17 @@ public record SingleRowRunner(Channel channel, HandlerInvoker invoker, CommitAct
             } else {
                 commitAction.accept(transaction.connection());
             }
-            return new RowDecision.Complete();
+            return new Complete();
         } catch (SQLException e) {
             return policy(claim).afterCommitFailure(e);
         }
+    }
+
+    private static boolean isCompleted(RowDecision decision) {
+        return switch (decision) {
+            case Complete _ -> true;
+            case RunHandler _, Report _, Forward _, Wait _, Pause _, MarkDead _, Readmit _, ClaimAgain _ -> false;
+        };
     }
 
     /** Converts an instant to a delay, because the local clock may differ from the database clock. */

@@ -4,6 +4,15 @@ import com.zaxxer.hikari.HikariDataSource;
 import io.tailrace.contract.retry.ErrorDetails;
 import io.tailrace.executor.claim.Claim;
 import io.tailrace.executor.claim.RowDecision;
+import io.tailrace.executor.claim.RowDecision.ClaimAgain;
+import io.tailrace.executor.claim.RowDecision.Complete;
+import io.tailrace.executor.claim.RowDecision.Forward;
+import io.tailrace.executor.claim.RowDecision.MarkDead;
+import io.tailrace.executor.claim.RowDecision.Pause;
+import io.tailrace.executor.claim.RowDecision.Readmit;
+import io.tailrace.executor.claim.RowDecision.Report;
+import io.tailrace.executor.claim.RowDecision.RunHandler;
+import io.tailrace.executor.claim.RowDecision.Wait;
 import io.tailrace.executor.consumer.PeerDiscovery;
 import io.tailrace.executor.limit.Admission;
 import io.tailrace.executor.limit.Limits;
@@ -39,7 +48,7 @@ public record WorkerContext(
 
     /** Asks the limits about a row, unless it only has an outcome to stamp. */
     Admission admit(RowTask task) {
-        boolean mayRun = (!task.hasAttachment() || ClaimState.of(task).phase() instanceof ClaimState.Due)
+        boolean mayRun = (!task.hasAttachment() || ClaimState.of(task).isDue())
                 && !task.record().row().rejected();
         return mayRun ? limits.admit(task) : limits.exempt(task);
     }
@@ -63,21 +72,27 @@ public record WorkerContext(
     RowDecision reportToBreaker(Claim claim, @Nullable String probed, HandlerOutcome outcome, RowDecision decision) {
         ErrorDetails error = decision.errorDetails();
         String reason = error == null ? "" : error.message();
-        if (decision instanceof RowDecision.Wait wait && wait.outcome() == ExecutorMetrics.Outcome.UNAVAILABLE) {
-            Duration retryAfter =
-                    Duration.ofMillis(wait.retryTime().waitMillis().orElse(0));
-            return pauses.breakers()
-                    .onFailure(claim, probed, FailureKind.UNAVAILABLE, reason, retryAfter)
-                    .<RowDecision>map(hold -> new RowDecision.Pause(hold, error))
-                    .orElse(decision);
-        }
-        if (decision instanceof RowDecision.Wait wait && wait.outcome() == ExecutorMetrics.Outcome.SNOOZED) {
-            // A snooze says that nothing is wrong, and may be the only answer that a polling handler can give at first.
-            pauses.breakers().onSuccess(claim);
-        } else if (!(decision instanceof RowDecision.ClaimAgain)) {
-            FailureKind kind = outcome.isTimeout() ? FailureKind.TIMEOUT : FailureKind.ORDINARY;
-            var _ = pauses.breakers().onFailure(claim, probed, kind, reason, BreakerPauses.FAILED_PROBE_DELAY);
-        }
-        return decision;
+        return switch (decision) {
+            case Wait wait when wait.outcome() == ExecutorMetrics.Outcome.UNAVAILABLE -> {
+                Duration retryAfter =
+                        Duration.ofMillis(wait.retryTime().waitMillis().orElse(0));
+                yield pauses.breakers()
+                        .onFailure(claim, probed, FailureKind.UNAVAILABLE, reason, retryAfter)
+                        .<RowDecision>map(hold -> new Pause(hold, error))
+                        .orElse(decision);
+            }
+            case Wait wait when wait.outcome() == ExecutorMetrics.Outcome.SNOOZED -> {
+                // A snooze says that nothing is wrong, and may be the only answer that a polling handler can give at
+                // first.
+                pauses.breakers().onSuccess(claim);
+                yield decision;
+            }
+            case ClaimAgain _ -> decision;
+            case RunHandler _, Complete _, Report _, Forward _, Wait _, Pause _, MarkDead _, Readmit _ -> {
+                FailureKind kind = outcome.isTimeout() ? FailureKind.TIMEOUT : FailureKind.ORDINARY;
+                var _ = pauses.breakers().onFailure(claim, probed, kind, reason, BreakerPauses.FAILED_PROBE_DELAY);
+                yield decision;
+            }
+        };
     }
 }
