@@ -101,7 +101,10 @@ public final class InboundSeek {
     public record Request(SeekTarget to, Optional<String> only, boolean acceptsRepeats, boolean dryRun) {
 
         boolean isTakeover() {
-            return to instanceof SeekTarget.Group;
+            return switch (to) {
+                case SeekTarget.Group _ -> true;
+                case SeekTarget.Time _ -> false;
+            };
         }
     }
 
@@ -272,10 +275,10 @@ public final class InboundSeek {
                 topics.add(topic);
             }
             Map<TopicPartition, Long> wanted = new HashMap<>();
-            if (to instanceof SeekTarget.Group group) {
-                wanted.putAll(new GroupTakeover(admin, group.id(), topics).offsets());
-            } else if (to instanceof SeekTarget.Time time) {
-                topics.forEach(topic -> wanted.putAll(topic.offsetsAt(scanner, time.instant())));
+            switch (to) {
+                case SeekTarget.Group(String id) -> wanted.putAll(new GroupTakeover(admin, id, topics).offsets());
+                case SeekTarget.Time(Instant time) ->
+                    topics.forEach(topic -> wanted.putAll(topic.offsetsAt(scanner, time)));
             }
             return topics.stream()
                     .map(topic -> {

@@ -175,7 +175,7 @@ final class Ledger implements AutoCloseable {
             case Fact.StoreKey key -> out.put((byte) 'K').putLong(key.hash());
             case Fact.SentTo sent -> out.put((byte) 'S').putLong(number(String.join(",", sent.topics())));
             case Fact.Acceptance acceptance -> out.put((byte) 'A').putLong(number(acceptance.text()));
-            default -> out.put((byte) 0).putLong(0);
+            case Fact.None _ -> out.put((byte) 0).putLong(0);
         }
     }
 

@@ -62,8 +62,20 @@ final class JsonRedactor {
             return path.steps().get(matchedSteps);
         }
 
+        /** Whether the next step leads into a value that begins with this byte. */
+        boolean fits(byte first) {
+            return switch (next()) {
+                case Field _ -> first == '{';
+                case Element _ -> first == '[';
+                case Contents _ -> true;
+            };
+        }
+
         PathCursor advance(String name) {
-            boolean differs = next() instanceof Field field && field.name() != null && !name.equals(field.name());
+            boolean differs = switch (next()) {
+                case Field field -> field.name() != null && !name.equals(field.name());
+                case Element _, Contents _ -> false;
+            };
             return new PathCursor(path, matchedSteps + 1, isExact && !differs);
         }
     }
@@ -117,8 +129,7 @@ final class JsonRedactor {
             return false;
         }
         for (PathCursor cursor : cursors) {
-            boolean canDescend = !cursor.isComplete()
-                    && (cursor.next() instanceof Contents || first == (cursor.next() instanceof Field ? '{' : '['));
+            boolean canDescend = !cursor.isComplete() && cursor.fits(first);
             if (!canDescend) {
                 return true;
             }
@@ -181,11 +192,19 @@ final class JsonRedactor {
         skipWhitespace();
         require(skip(':'));
         skipWhitespace();
-        return follow(cursors, name, step -> step instanceof Field field && field.matches(name));
+        return follow(cursors, name, step -> switch (step) {
+            case Field field -> field.matches(name);
+            case Element _ -> false;
+            case Contents _ -> true;
+        });
     }
 
     private static List<PathCursor> enterElement(List<PathCursor> cursors, int index) {
-        return follow(cursors, "", step -> step instanceof Element element && element.matches(index));
+        return follow(cursors, "", step -> switch (step) {
+            case Field _ -> false;
+            case Element element -> element.matches(index);
+            case Contents _ -> true;
+        });
     }
 
     private static List<PathCursor> follow(List<PathCursor> cursors, String name, Predicate<PathStep> matches) {
@@ -193,7 +212,7 @@ final class JsonRedactor {
             return cursors;
         }
         return cursors.stream()
-                .filter(cursor -> cursor.next() instanceof Contents || matches.test(cursor.next()))
+                .filter(cursor -> matches.test(cursor.next()))
                 .map(cursor -> cursor.advance(name))
                 .toList();
     }

@@ -129,43 +129,40 @@ public final class OverviewPage {
     }
 
     private DomContent link(String label, Target target) {
-        return a(target instanceof Target.Key key ? Ui.key(key.key()) : text(label))
-                .withHref(address(target));
+        DomContent content = switch (target) {
+            case Target.Key(String key) -> Ui.key(key);
+            case Target.WaitingKeys _,
+                    Target.Pauses _,
+                    Target.Commands _,
+                    Target.Schedule _,
+                    Target.DeadLetters _,
+                    Target.Cause _ -> text(label);
+        };
+        return a(content).withHref(address(target));
     }
 
     private static String caption(Target target) {
-        if (target instanceof Target.Key) {
-            return "See the key's story";
-        }
-        if (target instanceof Target.WaitingKeys) {
-            return "See the keys";
-        }
-        if (target instanceof Target.Commands) {
-            return "See the commands";
-        }
-        if (target instanceof Target.Schedule) {
-            return "See the schedule";
-        }
-        return target instanceof Target.Pauses ? "See the pauses" : "See the dead letters";
+        return switch (target) {
+            case Target.Key _ -> "See the key's story";
+            case Target.WaitingKeys _ -> "See the keys";
+            case Target.Pauses _ -> "See the pauses";
+            case Target.Commands _ -> "See the commands";
+            case Target.Schedule _ -> "See the schedule";
+            case Target.DeadLetters _, Target.Cause _ -> "See the dead letters";
+        };
     }
 
     private String address(Target target) {
-        if (target instanceof Target.Key key) {
-            return Ui.address("find", Map.of("q", key.key()));
-        }
-        if (target instanceof Target.Commands commands) {
-            return address("commands", commands.source(), commands.name());
-        }
-        if (target instanceof Target.Schedule schedule) {
-            return address("schedule", schedule.source(), schedule.name());
-        }
-        if (target instanceof Target.DeadLetters letters) {
-            return Ui.address("dead-letters", Map.of("channel", letters.channel()));
-        }
-        if (target instanceof Target.Cause cause) {
-            return new LetterQuery(Map.of()).narrowedTo(cause.group()).address("dead-letters");
-        }
-        return Ui.address(target instanceof Target.Pauses ? "names" : "keys", Map.of());
+        return switch (target) {
+            case Target.Key(String key) -> Ui.address("find", Map.of("q", key));
+            case Target.WaitingKeys _ -> Ui.address("keys", Map.of());
+            case Target.Pauses _ -> Ui.address("names", Map.of());
+            case Target.Commands(SourceConfig source, String name) -> address("commands", source, name);
+            case Target.Schedule(SourceConfig source, String name) -> address("schedule", source, name);
+            case Target.DeadLetters(String channel) -> Ui.address("dead-letters", Map.of("channel", channel));
+            case Target.Cause(var group) ->
+                new LetterQuery(Map.of()).narrowedTo(group).address("dead-letters");
+        };
     }
 
     private String address(String path, SourceConfig source, String name) {

@@ -74,7 +74,7 @@ final class CallGuard {
             boolean succeeded = false;
             try {
                 Object result = call.proceed();
-                succeeded = !(result instanceof Result) || result instanceof Result.Success;
+                succeeded = !(result instanceof Result returned) || isSuccess(returned);
                 return result;
             } finally {
                 Calls calls = running.get();
@@ -82,6 +82,13 @@ final class CallGuard {
                     calls.hasFailed = true;
                 }
             }
+        };
+    }
+
+    private static boolean isSuccess(Result result) {
+        return switch (result) {
+            case Result.Success _ -> true;
+            case Result.Failure _, Result.Unavailable _, Result.Snooze _ -> false;
         };
     }
 

@@ -63,14 +63,14 @@ record SwarmReceiver(SqlRunner database, Clock clock, Set<UUID> answeredLate) {
                     request.getRequestBody().readAllBytes(), List.of(), Payloads.DEFAULT_CODEC, SwarmMain.Script.class);
             Result result = SwarmMain.snoozeOnce(
                     SwarmMain.follow(script, id, attempt, connection, clock), script, id, database, clock);
-            if (result instanceof Result.Success) {
-                SqlRunner.execute(
-                        connection, ACCEPT, request.getRequestHeaders().getFirst("ce-tenantid"), id, attempt);
+            switch (result) {
+                case Result.Success _ ->
+                    SqlRunner.execute(
+                            connection, ACCEPT, request.getRequestHeaders().getFirst("ce-tenantid"), id, attempt);
+                case Result.Snooze _ -> request.getResponseHeaders().set("Tailrace-Snooze", "1");
+                case Result.Failure _, Result.Unavailable _ -> {}
             }
             request.getResponseHeaders().set("Retry-After", "1");
-            if (result instanceof Result.Snooze) {
-                request.getResponseHeaders().set("Tailrace-Snooze", "1");
-            }
             request.sendResponseHeaders(statusOf(result, id), -1);
         } catch (SQLException | PayloadUnreadable e) {
             throw new IOException(e);
@@ -79,11 +79,13 @@ record SwarmReceiver(SqlRunner database, Clock clock, Set<UUID> answeredLate) {
 
     private int statusOf(Result result, UUID id) {
         int choice = Math.floorMod(id.hashCode(), OUTAGES.size());
-        return result.match(
-                success -> 204,
-                failure -> failure.retryable() ? (choice == 0 && answeredLate.add(id) ? answerLate(id) : 500) : 422,
-                unavailable -> OUTAGES.get(choice),
-                snooze -> 202);
+        return switch (result) {
+            case Result.Success _ -> 204;
+            case Result.Failure(_, boolean retryable) ->
+                retryable ? (choice == 0 && answeredLate.add(id) ? answerLate(id) : 500) : 422;
+            case Result.Unavailable _ -> OUTAGES.get(choice);
+            case Result.Snooze _ -> 202;
+        };
     }
 
     private static int answerLate(UUID id) {
