@@ -53,7 +53,9 @@ public final class AclScript {
     private static String command(List<List<Acl>> resources) {
         return resources.stream()
                 .map(acls -> " --%s %s"
-                        .formatted(acls.getFirst().type(), Shell.quoted(acls.getFirst().name())))
+                        .formatted(
+                                acls.getFirst().type(),
+                                Shell.quoted(acls.getFirst().name())))
                 .collect(joining("", options(resources.getFirst()), "\n"));
     }
 

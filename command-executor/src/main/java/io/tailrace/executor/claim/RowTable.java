@@ -228,10 +228,10 @@ public abstract sealed class RowTable permits CommandTable, InboxTable {
         ErrorDetails details = decision.errorDetails();
         Object error = Sql.text(details == null ? null : RowDecision.formatLastError(details));
         return switch (decision) {
-            case Wait(int attemptsUsed, RetryTime due, _, _) ->
+            case Wait(int attemptsUsed, RetryTime due, var _, var _) ->
                 stampAs(connection, "waiting", claim, attemptsUsed, due.waitMillis(), due.epochMillis(), error);
-            case Pause(String name, _) -> stampAs(connection, "held", claim, name, error);
-            case MarkDead(int attemptsUsed, Reason reason, _) ->
+            case Pause(String name, var _) -> stampAs(connection, "held", claim, name, error);
+            case MarkDead(int attemptsUsed, Reason reason, var _) ->
                 stampAs(connection, "dead", claim, attemptsUsed, reason.text(), error, stopsKey);
             case RunHandler _, Complete _, Report _, Forward _, Readmit _, ClaimAgain _ -> Optional.empty();
         };

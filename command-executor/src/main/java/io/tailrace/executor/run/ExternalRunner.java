@@ -130,7 +130,7 @@ record ExternalRunner(WorkerContext context, HandlerInvoker invoker, RowStamper 
     private static void onLeaseLost(KeyTurn turn, ClaimState.WithLease phase) {
         switch (phase) {
             case ClaimState.Leased _ -> turn.backOff(BackoffReason.LOST);
-            case ClaimState.Called(ExternalRun run, _) -> onResultFenced(turn, run.claim);
+            case ClaimState.Called(ExternalRun run, var _) -> onResultFenced(turn, run.claim);
         }
     }
 

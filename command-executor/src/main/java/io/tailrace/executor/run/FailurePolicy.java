@@ -64,8 +64,7 @@ record FailurePolicy(
             ErrorDetails.of("WorkerDied", "worker died: its process ended while it ran this");
 
     /** For a row whose last attempt crashed its process. The provisional failure has counted that attempt. */
-    static final RowDecision CRASHED_IN_LAST_ATTEMPT =
-            new MarkDead(0, Reason.RETRIES_EXHAUSTED, WORKER_DIED);
+    static final RowDecision CRASHED_IN_LAST_ATTEMPT = new MarkDead(0, Reason.RETRIES_EXHAUSTED, WORKER_DIED);
 
     private static final String TIMEOUT_CLASS = "Timeout";
 
@@ -291,9 +290,7 @@ record FailurePolicy(
 
     private RowDecision afterReturnedFailure(Result.Failure failure) {
         ErrorDetails errorDetails = mask.detailsOf(RETURNED_FAILURE_CLASS, failure.reason());
-        return failure.retryable()
-                ? retryOrGiveUp(errorDetails)
-                : new MarkDead(1, Reason.REJECTED, errorDetails);
+        return failure.retryable() ? retryOrGiveUp(errorDetails) : new MarkDead(1, Reason.REJECTED, errorDetails);
     }
 
     private RowDecision afterSnooze(Instant until) {

@@ -127,7 +127,7 @@ public final class OutcomeLog {
             metrics.recordFailure(label(row.name()), causeForHistory(errorDetails));
         }
         Optional<String> limit = switch (decision) {
-            case Pause(String name, _) -> LimitConfig.limitOfHold(name);
+            case Pause(String name, var _) -> LimitConfig.limitOfHold(name);
             case RunHandler _, Complete _, Report _, Forward _, Wait _, MarkDead _, Readmit _, ClaimAgain _ ->
                 Optional.empty();
         };

@@ -58,8 +58,7 @@ final class RowClaimer {
 
     private static final RowDecision REPORT = new Report();
 
-    private static final RowDecision ENTER_LANE =
-            new Wait(0, RetryTime.after(Duration.ZERO), null, Outcome.SNOOZED);
+    private static final RowDecision ENTER_LANE = new Wait(0, RetryTime.after(Duration.ZERO), null, Outcome.SNOOZED);
 
     private static final int MAX_LOGGED_ROWS = 1_000;
 
@@ -178,10 +177,10 @@ final class RowClaimer {
     }
 
     private RowDecision withoutPermit(
-            Connection connection, RowTask task, Flow ofRow, RunHandler run, Admission admission)
-            throws SQLException {
+            Connection connection, RowTask task, Flow ofRow, RunHandler run, Admission admission) throws SQLException {
         switch (admission) {
-            case Admission.Park refusal when ofRow.equals(task.flow()) -> {
+            case Admission.Park refusal
+            when ofRow.equals(task.flow()) -> {
                 if (!run.probe()) {
                     return context.limits().park(connection, refusal, ofRow);
                 }

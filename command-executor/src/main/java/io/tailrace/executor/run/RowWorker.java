@@ -159,7 +159,8 @@ public final class RowWorker {
         Claim claim = claimed.claim();
         switch (claimed.decision()) {
             case Readmit _ -> connection.rollback();
-            case RunHandler run when (run.handler() instanceof ExternalHandler) != turn.isExternal() -> {
+            case RunHandler run
+            when (run.handler() instanceof ExternalHandler) != turn.isExternal() -> {
                 // The record has another name than its row, and so has reached the wrong kind of worker.
                 connection.rollback();
                 turn.head().correctFlow(RowClaimer.flowOf(claim));

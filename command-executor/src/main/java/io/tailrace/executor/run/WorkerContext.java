@@ -73,7 +73,8 @@ public record WorkerContext(
         ErrorDetails error = decision.errorDetails();
         String reason = error == null ? "" : error.message();
         return switch (decision) {
-            case Wait wait when wait.outcome() == ExecutorMetrics.Outcome.UNAVAILABLE -> {
+            case Wait wait
+            when wait.outcome() == ExecutorMetrics.Outcome.UNAVAILABLE -> {
                 Duration retryAfter =
                         Duration.ofMillis(wait.retryTime().waitMillis().orElse(0));
                 yield pauses.breakers()
@@ -81,7 +82,8 @@ public record WorkerContext(
                         .<RowDecision>map(hold -> new Pause(hold, error))
                         .orElse(decision);
             }
-            case Wait wait when wait.outcome() == ExecutorMetrics.Outcome.SNOOZED -> {
+            case Wait wait
+            when wait.outcome() == ExecutorMetrics.Outcome.SNOOZED -> {
                 // A snooze says that nothing is wrong, and may be the only answer that a polling handler can give at
                 // first.
                 pauses.breakers().onSuccess(claim);

@@ -148,8 +148,8 @@ final class TransactionHandover {
         @Override
         public void commit() {
             // Connect shows this offset, but the engine resumes from the position's own record.
-            Map<String, String> offset = Map.of(
-                    "position", new String(records.getLast().value(), StandardCharsets.UTF_8));
+            Map<String, String> offset =
+                    Map.of("position", new String(records.getLast().value(), StandardCharsets.UTF_8));
             List<SourceRecord> transaction = records.stream()
                     .map(record -> toSourceRecord(record, offset))
                     .toList();

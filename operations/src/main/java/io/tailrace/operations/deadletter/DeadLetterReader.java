@@ -127,7 +127,8 @@ public final class DeadLetterReader {
     }
 
     private <T> DeadLetterLog<T> read(Function<DeadLetter, Optional<T>> keep) {
-        return DeadLetterLog.read(topic, channel, TopicScanner.READ_TIMEOUT, live -> keep.apply(DeadLetter.of(channel, live)));
+        return DeadLetterLog.read(
+                topic, channel, TopicScanner.READ_TIMEOUT, live -> keep.apply(DeadLetter.of(channel, live)));
     }
 
     public Optional<List<DeadLetter>> indexed() {

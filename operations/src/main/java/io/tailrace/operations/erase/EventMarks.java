@@ -31,8 +31,9 @@ record EventMarks(String table, List<Event> events, List<Event> unmarked) {
     static EventMarks find(Connection connection, TableNames tables, List<Event> events) throws SQLException {
         String table = tables.qualified(TableNames.ERASED_EVENT);
         Map<UUID, Event> unmarked = new HashMap<>();
-        for (List<Event> batch :
-                events.stream().gather(Gatherers.windowFixed(Statements.READ_BATCH)).toList()) {
+        for (List<Event> batch : events.stream()
+                .gather(Gatherers.windowFixed(Statements.READ_BATCH))
+                .toList()) {
             batch.forEach(event -> unmarked.putIfAbsent(event.id(), event));
             Sql.list(
                             connection,
@@ -53,8 +54,9 @@ record EventMarks(String table, List<Event> events, List<Event> unmarked) {
     /** Commits each batch, and returns the numbers of new marks. */
     ErasureCounts write(Connection connection, Progress progress) throws SQLException {
         progress.begin("marking events");
-        for (List<Event> batch :
-                events.stream().gather(Gatherers.windowFixed(Statements.READ_BATCH)).toList()) {
+        for (List<Event> batch : events.stream()
+                .gather(Gatherers.windowFixed(Statements.READ_BATCH))
+                .toList()) {
             Statements.begin(connection);
             Sql.run(connection, WRITE.formatted(table), Sql.array(connection, "uuid", batch, Event::id));
             Commits.commit(connection);

@@ -92,8 +92,9 @@ record InboxRows(TableNames tables, String source, SubscriptionConfig subscripti
         // Events of the target may share an id, and then a row.
         Map<UUID, Row> rows = new LinkedHashMap<>();
         boolean hasErased = false;
-        for (List<Event> batch :
-                events.stream().gather(Gatherers.windowFixed(Statements.READ_BATCH)).toList()) {
+        for (List<Event> batch : events.stream()
+                .gather(Gatherers.windowFixed(Statements.READ_BATCH))
+                .toList()) {
             Map<UUID, Stored> all = read(connection, Sql.array(connection, "uuid", batch, Event::id));
             for (Event event : batch) {
                 Stored stored = all.get(event.id());

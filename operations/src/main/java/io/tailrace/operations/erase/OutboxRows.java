@@ -50,8 +50,9 @@ record OutboxRows(TailraceConfig source, ErasureTarget target) {
     /** Returns those of the ids that an event outside the target has too. */
     Set<UUID> shared(Connection connection, List<UUID> ids) throws SQLException {
         Set<UUID> shared = new HashSet<>();
-        for (List<UUID> batch :
-                ids.stream().gather(Gatherers.windowFixed(Statements.READ_BATCH)).toList()) {
+        for (List<UUID> batch : ids.stream()
+                .gather(Gatherers.windowFixed(Statements.READ_BATCH))
+                .toList()) {
             shared.addAll(Sql.list(
                     connection,
                     OF_OTHERS.formatted(table(), target.condition(NAME)),
@@ -66,8 +67,9 @@ record OutboxRows(TailraceConfig source, ErasureTarget target) {
             throws SQLException {
         progress.begin("erasing events");
         ErasureCounts deleted = new ErasureCounts();
-        for (List<UUID> batch :
-                ids.stream().gather(Gatherers.windowFixed(Statements.READ_BATCH)).toList()) {
+        for (List<UUID> batch : ids.stream()
+                .gather(Gatherers.windowFixed(Statements.READ_BATCH))
+                .toList()) {
             Array array = connection.createArrayOf("uuid", batch.toArray());
             acceptRepeated(connection, array, operator);
             try {

@@ -167,8 +167,9 @@ final class InboxReconciler {
         return database.call("loading the unfinished events", connection -> {
             List<UUID> lost = new ArrayList<>();
             try (InboxEventLoader loader = new InboxEventLoader(config)) {
-                for (List<UUID> batch :
-                        unfinished.stream().gather(Gatherers.windowFixed(BATCH_ROWS)).toList()) {
+                for (List<UUID> batch : unfinished.stream()
+                        .gather(Gatherers.windowFixed(BATCH_ROWS))
+                        .toList()) {
                     List<InboxRow> rows = query(connection, SELECT.formatted(InboxRow.COLUMNS, inbox), batch);
                     List<Optional<StoredEvent>> events = loader.load(connection, rows);
                     IntStream.range(0, rows.size())
@@ -184,8 +185,9 @@ final class InboxReconciler {
     private void sendUnfinished(Connection connection, RedeliveryWriter writer) throws SQLException {
         LastCopies copies = new LastCopies(config, subscription.name());
         try (InboxEventLoader loader = new InboxEventLoader(config)) {
-            for (List<UUID> batch :
-                    unfinished.stream().gather(Gatherers.windowFixed(BATCH_ROWS)).toList()) {
+            for (List<UUID> batch : unfinished.stream()
+                    .gather(Gatherers.windowFixed(BATCH_ROWS))
+                    .toList()) {
                 List<InboxRow> rows = query(connection, SELECT.formatted(InboxRow.COLUMNS, inbox), batch);
                 List<Optional<StoredEvent>> events = loader.load(connection, rows);
                 List<UUID> marked = Sql.list(
@@ -265,8 +267,9 @@ final class InboxReconciler {
                         .filter(event -> !withheld.contains(event.row().rawPartition(), event.placedHeaders()))
                         .filter(event -> !discarded.contains(event.row().id().toString(), event.placedHeaders()))
                         .toList();
-                for (List<Event> batch :
-                        delivered.stream().gather(Gatherers.windowFixed(BATCH_ROWS)).toList()) {
+                for (List<Event> batch : delivered.stream()
+                        .gather(Gatherers.windowFixed(BATCH_ROWS))
+                        .toList()) {
                     open(connection, selectUnhandled(connection, batch, mayBeRefused), writer);
                 }
             });

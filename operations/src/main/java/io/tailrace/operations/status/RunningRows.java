@@ -71,8 +71,8 @@ final class RunningRows {
             return group;
         }
         // The group's age is that of its first row, by the clock that has read it.
-        long firstMs =
-                Math.min(front.rows().getFirst().timestampMs(), front.restSinceMs().orElse(Long.MAX_VALUE));
+        long firstMs = Math.min(
+                front.rows().getFirst().timestampMs(), front.restSinceMs().orElse(Long.MAX_VALUE));
         long nowMs = firstMs + group.oldest().toMillis();
         var since = waitingSince.build().min();
         int keys = Math.max(0, front.keys() - (front.rows().size() - kept.size()));

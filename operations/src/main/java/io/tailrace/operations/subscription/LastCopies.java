@@ -105,7 +105,8 @@ public final class LastCopies {
                         .filter(counts)
                         .flatMap(row -> row.record().headers().text(HeaderName.CE_ID)),
                 Integer.MAX_VALUE);
-        new CompactedTopicReader(config.kafka(), changelog).scan(partition -> true, TopicScanner.READ_TIMEOUT, lanes::apply);
+        new CompactedTopicReader(config.kafka(), changelog)
+                .scan(partition -> true, TopicScanner.READ_TIMEOUT, lanes::apply);
         lanes.lanes().values().forEach(lane -> lane.values().forEach(id -> id.ifPresent(ids::add)));
     }
 

@@ -120,8 +120,9 @@ public final class RawEventScan implements AutoCloseable {
         for (Map<TopicPartition, Long> group : PartitionHistory.read(config).inOrderOfGrowth(ends)) {
             ScanResult result = scanner.scanBatches(from, group, ScanLimit.idle(READ_TIMEOUT), records -> {
                 List<Event> events = select(records, window, leftOut);
-                for (List<Event> batch :
-                        events.stream().gather(Gatherers.windowFixed(BATCH_EVENTS)).toList()) {
+                for (List<Event> batch : events.stream()
+                        .gather(Gatherers.windowFixed(BATCH_EVENTS))
+                        .toList()) {
                     visitor.visit(batch);
                 }
             });

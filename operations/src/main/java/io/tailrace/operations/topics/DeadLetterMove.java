@@ -269,8 +269,7 @@ public final class DeadLetterMove {
     private List<ProducerRecord<byte[], byte[]>> restore(
             ConsumerRecord<byte[], byte[]> record, Map<String, Long> oldestAccepted) {
         List<Header> headers = List.of(record.headers().toArray());
-        String[] origin =
-                Bytes.of(headers.getLast().value()).utf8().split(" ", -1);
+        String[] origin = Bytes.of(headers.getLast().value()).utf8().split(" ", -1);
         // The copy of a hidden letter has another key, but must stay in the partition of its row id.
         String rowId = DeadLetterIds.rowId(Bytes.of(record.key()).utf8());
         return List.of(new ProducerRecord<>(

@@ -87,8 +87,9 @@ public final class OverdueCommands extends OverdueTable {
             throws SQLException {
         List<Candidate> found = find(connection, overdue, inFlight, stop);
         OverdueCounts dispatched = OverdueCounts.NONE;
-        for (List<Candidate> batch :
-                found.stream().gather(Gatherers.windowFixed(TableScanner.MAX_ROWS)).toList()) {
+        for (List<Candidate> batch : found.stream()
+                .gather(Gatherers.windowFixed(TableScanner.MAX_ROWS))
+                .toList()) {
             if (!stop.sleep(TableScanner.STATEMENT_DELAY)) {
                 break;
             }

@@ -138,8 +138,9 @@ final class SharedIds implements AutoCloseable {
         });
         Map<UUID, Set<Content>> contents = new HashMap<>();
         wanted.forEach((partition, ids) -> {
-            for (List<Long> offsets :
-                    ids.keySet().stream().gather(Gatherers.windowFixed(RECORDS_PER_FETCH)).toList()) {
+            for (List<Long> offsets : ids.keySet().stream()
+                    .gather(Gatherers.windowFixed(RECORDS_PER_FETCH))
+                    .toList()) {
                 progress.tick(() -> "reading earlier events whose ids were used again");
                 for (ConsumerRecord<byte[], byte[]> record : rawTopic.fetch(partition, new TreeSet<>(offsets))) {
                     UUID id = Objects.requireNonNull(ids.get(record.offset()));

@@ -131,7 +131,8 @@ public final class HiddenDeadLetterCopier {
     }
 
     private void scan(Consumer<ConsumerRecord<byte[], byte[]>> reader) {
-        new CompactedTopicReader(config.kafka(), topic).scan(each -> each == partition, TopicScanner.READ_TIMEOUT, reader);
+        new CompactedTopicReader(config.kafka(), topic)
+                .scan(each -> each == partition, TopicScanner.READ_TIMEOUT, reader);
     }
 
     private String id(LatestRecord letter) {

@@ -172,7 +172,7 @@ public final class SchemaIds implements SchemaLookup {
 
     Optional<String> describeUnavailable() {
         List<String> missing = entries.values().stream()
-                .flatMap(each -> each.status instanceof Unavailable(_, String detail)
+                .flatMap(each -> each.status instanceof Unavailable(var _, String detail)
                         ? Stream.of("%s in subject %s: %s".formatted(each.contract.file(), each.subject, detail))
                         : Stream.empty())
                 .distinct()

@@ -77,7 +77,7 @@ public final class StateSplit {
 
     private List<Write> splitDue(Bytes position, Bytes value) {
         return switch (DueCodec.decode(position, value)) {
-            case DueEntry.LaneTimer(_, LaneKey lane) -> move(Store.DUE, position, value, partitionOf(lane));
+            case DueEntry.LaneTimer(var _, LaneKey lane) -> move(Store.DUE, position, value, partitionOf(lane));
             case DueEntry.Command command -> moveWithPointer(position, value, command);
         };
     }

@@ -111,7 +111,9 @@ public final class ContractsVerbs extends Verb.Group {
 
         /** Only a whole set of contracts can show that an event lacks one. */
         private Optional<Path> onlyDirectory() {
-            return files.size() == 1 && Files.isDirectory(files.getFirst()) ? Optional.of(files.getFirst()) : Optional.empty();
+            return files.size() == 1 && Files.isDirectory(files.getFirst())
+                    ? Optional.of(files.getFirst())
+                    : Optional.empty();
         }
 
         /** An invalid contract is this verb's finding, and not a reason to refuse. */

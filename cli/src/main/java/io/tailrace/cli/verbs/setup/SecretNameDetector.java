@@ -62,8 +62,7 @@ final class SecretNameDetector {
                 .map(word -> word.toLowerCase(Locale.ROOT))
                 .toList();
         String joined = String.join("", words);
-        boolean isMetadata =
-                !words.isEmpty() && words.getLast().matches("id|type|count|length|expires|expiry|at");
+        boolean isMetadata = !words.isEmpty() && words.getLast().matches("id|type|count|length|expires|expiry|at");
         return (!isMetadata && words.stream().anyMatch(SECRET_WORDS::contains))
                 || SECRET_COMPOUNDS.stream().anyMatch(joined::contains);
     }

@@ -110,7 +110,9 @@ public final class CompactedTopicReader {
                 });
                 if (!last.isEmpty()) {
                     // A tombstone also ends the search.
-                    return last.getFirst().value() == null ? Optional.empty() : Optional.of(LatestRecord.of(last.getFirst()));
+                    return last.getFirst().value() == null
+                            ? Optional.empty()
+                            : Optional.of(LatestRecord.of(last.getFirst()));
                 }
                 if (from.equals(scan.beginningOffsets(ends.keySet()))) {
                     return Optional.empty();

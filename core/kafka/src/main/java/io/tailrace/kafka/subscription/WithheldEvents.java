@@ -99,8 +99,8 @@ public final class WithheldEvents {
         Map<Integer, LongStream.Builder> places = new HashMap<>();
         // Unlike keySet, forEach leaves no view behind in each lane.
         view.lanes()
-                .forEach((_, rows) -> rows.forEach((row, _) ->
-                        places.computeIfAbsent(row.partition(), _ -> LongStream.builder())
+                .forEach((_, rows) ->
+                        rows.forEach((row, _) -> places.computeIfAbsent(row.partition(), _ -> LongStream.builder())
                                 .add(row.packedPlace())));
         places.forEach((partition, found) ->
                 waiting.put(partition, found.build().sorted().toArray()));
@@ -128,12 +128,16 @@ public final class WithheldEvents {
             }
             Map<TopicPartition, Long> from =
                     router.only(inputs::contains).including(inputs).finishedUpTo();
-            scanner.read(from, AdminCalls.listOffsets(admin, inputs, OffsetSpec.latest()), TopicScanner.READ_TIMEOUT, record -> {
-                Headers headers = KafkaHeaders.fromKafka(record.headers());
-                if (headers.kind().equals(Optional.of(RecordKind.REPLAY))) {
-                    replayed.add(letterId(headers));
-                }
-            });
+            scanner.read(
+                    from,
+                    AdminCalls.listOffsets(admin, inputs, OffsetSpec.latest()),
+                    TopicScanner.READ_TIMEOUT,
+                    record -> {
+                        Headers headers = KafkaHeaders.fromKafka(record.headers());
+                        if (headers.kind().equals(Optional.of(RecordKind.REPLAY))) {
+                            replayed.add(letterId(headers));
+                        }
+                    });
         }
     }
 

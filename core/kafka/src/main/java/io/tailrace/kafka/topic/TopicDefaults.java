@@ -138,7 +138,8 @@ public final class TopicDefaults {
             List<Integer> members = Stream.concat(quorum.voters().stream(), quorum.observers().stream())
                     .map(QuorumInfo.ReplicaState::replicaId)
                     .toList();
-            if (members.equals(brokers) || (quorum.observers().size() == 1 && isSetUpAlone(admin, brokers.getFirst()))) {
+            if (members.equals(brokers)
+                    || (quorum.observers().size() == 1 && isSetUpAlone(admin, brokers.getFirst()))) {
                 // Kafka also places replicas on registered brokers that are down.
                 NewTopic twoCopies = new NewTopic(config.topicNames().operations() + "-dry-run", 1, (short) 2);
                 AdminCalls.await(admin.createTopics(List.of(twoCopies), new CreateTopicsOptions().validateOnly(true))

@@ -50,8 +50,8 @@ final class PoolCheck {
                 Duration timeout = config.executor().handlerTimeout();
                 problems.addAll(new CommandTable(tables, timeout).checkRequirements(connection));
                 if (!subscriptions.isEmpty()) {
-                    problems.addAll(
-                            new InboxTable(subscriptions.getFirst().name(), tables, timeout).checkRequirements(connection));
+                    problems.addAll(new InboxTable(subscriptions.getFirst().name(), tables, timeout)
+                            .checkRequirements(connection));
                 }
             } finally {
                 connection.rollback();

@@ -78,7 +78,8 @@ public class TailraceAutoConfiguration {
         SpringSettings settings = new SpringSettings(environment);
         TailraceConfig given = config.getIfAvailable(settings::forClient);
         settings.requireKnown();
-        client.tables(given.sources().getFirst().tables()).outboxMode(given.outbox().mode());
+        client.tables(given.sources().getFirst().tables())
+                .outboxMode(given.outbox().mode());
         writers.ifUnique(writer -> client.json(check.around(writer)::write));
         return client.build();
     }

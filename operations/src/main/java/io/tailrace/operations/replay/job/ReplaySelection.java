@@ -42,9 +42,7 @@ public record ReplaySelection(
                 filter,
                 sorted.stream().collect(Collectors.toMap(DeadLetter::partition, DeadLetter::offset, Math::max)),
                 sorted.stream().mapToLong(DeadLetter::lastActivityMs).max().orElse(0),
-                sorted.isEmpty()
-                        ? ""
-                        : PageCursor.of(sorted.getLast()).encode());
+                sorted.isEmpty() ? "" : PageCursor.of(sorted.getLast()).encode());
     }
 
     /** Returns a copy that relies on the time of the failures alone, because the letters have got other offsets. */

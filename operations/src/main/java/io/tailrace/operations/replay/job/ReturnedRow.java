@@ -63,7 +63,8 @@ public record ReturnedRow(String id, State state, String error, Optional<String>
         if (stored.isEmpty()) {
             return letters.isEmpty()
                     ? new ReturnedRow(id, State.GONE, "", Optional.empty())
-                    : new ReturnedRow(id, State.DEAD, letters.getFirst().rootCause().text(), Optional.empty());
+                    : new ReturnedRow(
+                            id, State.DEAD, letters.getFirst().rootCause().text(), Optional.empty());
         }
         ReturnedRow row = stored.getFirst();
         return row.state == State.AWAITS_LETTER && !letters.isEmpty()

@@ -81,7 +81,7 @@ record SwarmReceiver(SqlRunner database, Clock clock, Set<UUID> answeredLate) {
         int choice = Math.floorMod(id.hashCode(), OUTAGES.size());
         return switch (result) {
             case Result.Success _ -> 204;
-            case Result.Failure(_, boolean retryable) ->
+            case Result.Failure(var _, boolean retryable) ->
                 retryable ? (choice == 0 && answeredLate.add(id) ? answerLate(id) : 500) : 422;
             case Result.Unavailable _ -> OUTAGES.get(choice);
             case Result.Snooze _ -> 202;

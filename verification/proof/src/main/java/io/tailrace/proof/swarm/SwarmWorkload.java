@@ -86,7 +86,8 @@ final class SwarmWorkload {
                 .toList();
         if (features.contains(Feature.SCHEDULES)) {
             String payload = new SwarmMain.Script(0, 0, false).toJson();
-            SqlRunner.execute(connection, DECLARE, SCHEDULE, SwarmMain.name(false, false, false), keys.getFirst(), payload);
+            SqlRunner.execute(
+                    connection, DECLARE, SCHEDULE, SwarmMain.name(false, false, false), keys.getFirst(), payload);
         }
         if (features.contains(Feature.BREAKERS)) {
             insertPolling();

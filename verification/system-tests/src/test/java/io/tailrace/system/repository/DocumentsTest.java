@@ -252,7 +252,8 @@ class DocumentsTest {
         Matcher className = Pattern.compile("class (\\w+)").matcher(sample);
         String name = className.find() ? className.group(1) : "Sample";
         Path source = directory.resolve(name + ".java");
-        boolean isWholeFile = className.reset().find() || sample.lines().anyMatch(line -> line.startsWith("void main("));
+        boolean isWholeFile =
+                className.reset().find() || sample.lines().anyMatch(line -> line.startsWith("void main("));
         Files.writeString(source, isWholeFile ? sample : asClass(sample));
         DiagnosticCollector<JavaFileObject> found = new DiagnosticCollector<>();
         List<String> options = List.of(

@@ -10,8 +10,9 @@ import org.springframework.core.Ordered;
 final class SourceOfPool implements ConfigCustomizer, Ordered {
     @Override
     public void customize(Map<String, Object> root) {
-        Object given =
-                root.remove("sources") instanceof List<?> list && !list.isEmpty() ? list.getFirst() : root.get("source");
+        Object given = root.remove("sources") instanceof List<?> list && !list.isEmpty()
+                ? list.getFirst()
+                : root.get("source");
         Map<Object, Object> source = given instanceof Map<?, ?> keys ? new HashMap<>(keys) : new HashMap<>();
         source.keySet().retainAll(List.of("name", "tables"));
         root.put("source", source);
