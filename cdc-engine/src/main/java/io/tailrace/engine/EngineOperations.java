@@ -71,7 +71,7 @@ public final class EngineOperations {
     public Optional<String> firstRefusal() throws SQLException {
         try {
             return refusalsWithoutDecoding().stream().findFirst();
-        } catch (SQLException e) {
+        } catch (SQLException _) {
             EngineTopics topics = new EngineTopics(config);
             Optional<String> withPosition = topics.lastPosition(topics.ids())
                     .map(last -> last.resourceIds().refusal())

@@ -57,7 +57,7 @@ class CommandOrderTest {
                         new RecoveryRequest(
                                 RecoveryRequest.RecoveryMode.FROM_TABLE, false, Optional.empty(), "test", ""),
                         Clock.systemUTC(),
-                        line -> {});
+                        _ -> {});
         stack.reader().awaitCount(12, EngineFixture.TIMEOUT, topic);
 
         assertThat(stack.reader().read(topic))

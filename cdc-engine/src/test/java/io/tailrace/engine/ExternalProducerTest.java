@@ -80,7 +80,7 @@ class ExternalProducerTest {
             if (recoveryFirst) {
                 RecoveryRequest request = new RecoveryRequest(
                         RecoveryRequest.RecoveryMode.FROM_TABLE, false, Optional.empty(), "test", "");
-                new GapRecovery(config, request, Clock.systemUTC(), line -> {}).run();
+                new GapRecovery(config, request, Clock.systemUTC(), _ -> {}).run();
             }
             try (EngineFixture successor = new EngineFixture(stack).started()) {
                 successor.awaitRecord(successor.topics.rawEvents(), first);

@@ -154,7 +154,7 @@ class GapTest {
                 .recover(
                         new RecoveryRequest(RecoveryMode.FROM_TABLE, false, Optional.empty(), "operator", ""),
                         Clock.offset(Clock.systemUTC(), days),
-                        line -> {});
+                        _ -> {});
 
         assertThat(report.publishedEvents()).isEqualTo(1);
     }
@@ -278,9 +278,7 @@ class GapTest {
     static RecoveryReport recover(TailraceConfig config, RecoveryMode mode) throws SQLException {
         return new EngineOperations(config)
                 .recover(
-                        new RecoveryRequest(mode, false, Optional.empty(), "operator", ""),
-                        Clock.systemUTC(),
-                        line -> {});
+                        new RecoveryRequest(mode, false, Optional.empty(), "operator", ""), Clock.systemUTC(), _ -> {});
     }
 
     private static List<String> awaitEventNames(Stack stack, int count) {

@@ -69,10 +69,10 @@ class MessageModeTest {
             List<ConsumerRecord<byte[], byte[]>> records =
                     stack.reader().awaitCount(2 * pairs, EngineFixture.TIMEOUT, fixture.topics.rawEvents());
             Map<String, List<ConsumerRecord<byte[], byte[]>>> byId = new LinkedHashMap<>();
-            records.forEach(record -> byId.computeIfAbsent(header(record, "ce_id"), id -> new ArrayList<>())
+            records.forEach(record -> byId.computeIfAbsent(header(record, "ce_id"), _ -> new ArrayList<>())
                     .add(record));
             assertThat(byId).hasSize(pairs);
-            byId.forEach((id, pair) -> {
+            byId.forEach((_, pair) -> {
                 assertThat(pair).hasSize(2);
                 assertThat(allHeaders(pair.get(1))).isEqualTo(allHeaders(pair.get(0)));
                 assertThat(pair.get(1).key()).isEqualTo(pair.get(0).key());

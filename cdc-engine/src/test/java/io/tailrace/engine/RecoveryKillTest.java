@@ -145,7 +145,7 @@ class RecoveryKillTest {
             int[] read = {0};
             try (TopicScan reader =
                     new TopicScan(stack.bootstrapServers(), List.of(stack.namespace() + ".raw.events"))) {
-                reader.readUntil(() -> read[0] >= rows, TIMEOUT, record -> read[0]++);
+                reader.readUntil(() -> read[0] >= rows, TIMEOUT, _ -> read[0]++);
             }
             assertThat(read[0]).isEqualTo(rows);
         }

@@ -60,7 +60,7 @@ class RecoveryTest {
                 SELECT pg_terminate_backend(pid, 5000) FROM pg_stat_activity
                  WHERE datname = current_database() AND application_name LIKE 'tailrace-lease-%'""";
         Consumer<String> endLeaseAtEachStep =
-                step -> assertThatCode(() -> stack.execute(endLease)).doesNotThrowAnyException();
+                _ -> assertThatCode(() -> stack.execute(endLease)).doesNotThrowAnyException();
 
         assertThatThrownBy(() ->
                         new EngineOperations(config(stack)).recover(request, Clock.systemUTC(), endLeaseAtEachStep))
@@ -159,7 +159,7 @@ class RecoveryTest {
     private static RecoveryReport recoverWithSecret(Stack stack, boolean isDryRun) throws SQLException {
         RedactConfig secrets = new RedactConfig(Map.of("*", List.of("card")), Map.of(), RedactConfig.Scrub.ON_DONE);
         return new EngineOperations(config(stack).with(secrets))
-                .recover(request(RecoveryMode.FROM_TABLE, isDryRun), Clock.systemUTC(), line -> {});
+                .recover(request(RecoveryMode.FROM_TABLE, isDryRun), Clock.systemUTC(), _ -> {});
     }
 
     private static List<Long> publishedCards(Stack stack) {
@@ -405,7 +405,7 @@ class RecoveryTest {
 
         Clock later = Clock.offset(Clock.systemUTC(), Duration.ofDays(20));
         assertThatThrownBy(() -> new EngineOperations(config(stack))
-                        .recover(request(RecoveryMode.FROM_TABLE, true), later, line -> {}))
+                        .recover(request(RecoveryMode.FROM_TABLE, true), later, _ -> {}))
                 .isInstanceOf(StartRefused.class)
                 .satisfies(refusal -> {
                     Instant advised = Instant.parse(String.valueOf(refusal.getMessage())
@@ -413,7 +413,7 @@ class RecoveryTest {
                     RecoveryRequest dryRun =
                             new RecoveryRequest(RecoveryMode.FROM_TABLE, true, Optional.of(advised), "test", "");
                     assertThat(new EngineOperations(config(stack))
-                                    .recover(dryRun, later, line -> {})
+                                    .recover(dryRun, later, _ -> {})
                                     .compared()
                                     .orElseThrow()
                                     .events()
@@ -551,7 +551,7 @@ class RecoveryTest {
     }
 
     private static RecoveryReport recover(Stack stack, RecoveryRequest request) throws SQLException {
-        return new EngineOperations(config(stack)).recover(request, Clock.systemUTC(), line -> {});
+        return new EngineOperations(config(stack)).recover(request, Clock.systemUTC(), _ -> {});
     }
 
     /** Starts an engine, waits for one more row and compares the topics with the tables. */

@@ -140,7 +140,7 @@ class RefusalTest {
                         new RecoveryRequest(
                                 RecoveryRequest.RecoveryMode.FROM_TABLE, false, Optional.empty(), "ann", ""),
                         Clock.systemUTC(),
-                        line -> {});
+                        _ -> {});
         try (EngineFixture fixture = new EngineFixture(stack).started()) {
             fixture.awaitState(Health.State.READY);
             stack.reader().awaitCount(1, EngineFixture.TIMEOUT, fixture.topics.rawEvents());

@@ -101,7 +101,7 @@ class RestoredSnapshotTest {
                 stack.namespace(), DATABASE, server.port(), stack.bootstrapServers(), TableNames.DEFAULT, ROWS / 2);
         AtomicInteger batches = new AtomicInteger();
         EngineTopics topics = new EngineTopics(config);
-        try (CdcEngine engine = new CdcEngine(config, new SimpleMeterRegistry(), Clock.systemUTC(), (step, rows) -> {
+        try (CdcEngine engine = new CdcEngine(config, new SimpleMeterRegistry(), Clock.systemUTC(), (step, _) -> {
             if (insideTransaction && step == BatchListener.PublishStep.BEFORE_SEND && batches.incrementAndGet() > 1) {
                 throw new IllegalStateException("the rest of the transaction is not published");
             }

@@ -199,12 +199,12 @@ class SlotBacklogTest {
         EngineFixture.migrate(stack);
         EngineOperations operations = new EngineOperations(EngineFixture.config(stack));
         RecoveryRequest dryRun = new RecoveryRequest(RecoveryMode.FROM_TABLE, true, Optional.empty(), "operator", "");
-        assertThat(operations.recover(dryRun, Clock.systemUTC(), line -> {}).notes())
+        assertThat(operations.recover(dryRun, Clock.systemUTC(), _ -> {}).notes())
                 .noneMatch(note -> note.contains("emit"));
 
         stack.execute("SET synchronous_commit = on; SELECT tailrace.emit('a.unread', 'k')");
 
-        assertThat(operations.recover(dryRun, Clock.systemUTC(), line -> {}).notes())
+        assertThat(operations.recover(dryRun, Clock.systemUTC(), _ -> {}).notes())
                 .anyMatch(note -> note.contains("up to 1 event of emit"));
     }
 

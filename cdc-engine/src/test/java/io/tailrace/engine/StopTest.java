@@ -256,7 +256,7 @@ class StopTest {
                 while (released.getCount() > 0) {
                     try {
                         released.await();
-                    } catch (InterruptedException e) {
+                    } catch (InterruptedException _) {
                         interrupted = true;
                     }
                 }

@@ -59,7 +59,7 @@ class StreamStartTest {
         log.addAppender(warnings);
         WalPosition from = positionOfSlot(config);
         CompletableFuture<Boolean> received = new CompletableFuture<>();
-        WalStream stream = new WalStream(() -> from, List.of(), settings(config), changes -> received.complete(true));
+        WalStream stream = new WalStream(() -> from, List.of(), settings(config), _ -> received.complete(true));
         stream.start();
         try {
             stack.execute("SELECT pg_logical_emit_message(true, 'tailrace.test', '')");
@@ -115,7 +115,7 @@ class StreamStartTest {
     private static String streamUntilFailure(TailraceConfig config, WalPosition from) throws Exception {
         Properties settings = settings(config);
 
-        WalStream stream = new WalStream(() -> from, List.of(), settings, changes -> false);
+        WalStream stream = new WalStream(() -> from, List.of(), settings, _ -> false);
         stream.start();
         try {
             return FailureMessages.describe(

@@ -45,7 +45,7 @@ class WalSenderTest {
                 2);
         CompletableFuture<Boolean> stalled = new CompletableFuture<>();
         CompletableFuture<Boolean> resumed = new CompletableFuture<>();
-        BatchListener stall = (step, records) -> {
+        BatchListener stall = (step, _) -> {
             if (step == BatchListener.PublishStep.BEFORE_SEND) {
                 stalled.complete(true);
                 resumed.join();

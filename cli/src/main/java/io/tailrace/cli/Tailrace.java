@@ -202,7 +202,7 @@ final class Tailrace extends Verb {
     private static UUID parseRowId(String text) {
         try {
             return UUID.fromString(text);
-        } catch (IllegalArgumentException e) {
+        } catch (IllegalArgumentException _) {
             throw new CommandLine.TypeConversionException("'" + text + "' is not a row id (a UUID)");
         }
     }

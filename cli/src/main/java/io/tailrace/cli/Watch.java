@@ -51,7 +51,7 @@ record Watch(PrintWriter out, PrintWriter err, Clock clock, Duration shortestPau
     private boolean isInterruptedInPause(Duration round) {
         try {
             return new StopSignal().isStoppedWithin(round.compareTo(shortestPause) > 0 ? round : shortestPause);
-        } catch (InterruptedException e) {
+        } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
             return true;
         }

@@ -203,7 +203,7 @@ class DeclaredSubscriptionTest {
     }
 
     private Tailrace.Builder application(Path file) {
-        EventHandler bill = EventHandler.of("billing", "sales.placed", Order.class, (order, event) -> {
+        EventHandler bill = EventHandler.of("billing", "sales.placed", Order.class, (order, _) -> {
             if (!isMended.get()) {
                 throw new IllegalStateException("the ledger is closed");
             }

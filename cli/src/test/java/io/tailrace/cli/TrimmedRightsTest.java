@@ -137,7 +137,7 @@ class TrimmedRightsTest {
     @Test
     void subscriptionWaitsUntilItMayStoreItsStart() throws Exception {
         String role = logInWithout("INSERT ON tailrace.subscription_start");
-        EventHandler bill = EventHandler.of("billing", "sales.placed", Order.class, (order, event) -> Result.success());
+        EventHandler bill = EventHandler.of("billing", "sales.placed", Order.class, (_, _) -> Result.success());
 
         try (Tailrace application = Tailrace.builder(file)
                 .parts(PartType.EXECUTOR)

@@ -204,7 +204,7 @@ final class ChannelWorkers implements AutoCloseable {
             if (hasStartedSource && !firstRefresh.await(timeout.toMillis(), TimeUnit.MILLISECONDS)) {
                 LOG.info("Kafka has not responded yet; startup continues in the background");
             }
-        } catch (InterruptedException e) {
+        } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
         }
         firstRefresh.countDown();
@@ -379,7 +379,7 @@ final class ChannelWorkers implements AutoCloseable {
                             queues.busyWorkers());
                 }
             }
-        } catch (InterruptedException e) {
+        } catch (InterruptedException _) {
             watchdog.stopAll();
             Thread.currentThread().interrupt();
         }

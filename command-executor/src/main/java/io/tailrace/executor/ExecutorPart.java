@@ -285,7 +285,7 @@ public final class ExecutorPart implements Part {
             for (Thread thread : closing) {
                 thread.join();
             }
-        } catch (InterruptedException e) {
+        } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
         }
         Optional.ofNullable(sharedPool).ifPresent(ExecutorPool::close);

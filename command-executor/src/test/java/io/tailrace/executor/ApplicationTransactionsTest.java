@@ -84,7 +84,7 @@ class ApplicationTransactionsTest {
             };
 
             Handlers handlers = billingHandlers(sessions)
-                    .transactions(pool -> new HibernateTransaction(sessions, own.getConnection()))
+                    .transactions(_ -> new HibernateTransaction(sessions, own.getConnection()))
                     .add(counting)
                     .build();
             fixture.executor(fixture.config, new SimpleMeterRegistry(), handlers);
@@ -244,7 +244,7 @@ class ApplicationTransactionsTest {
 
     private static Handlers eventHandlers(SessionFactory sessions) {
         AtomicInteger totals = new AtomicInteger(1);
-        EventHandler handler = EventHandler.of("billing", "shop.*", Object.class, (payload, event) -> {
+        EventHandler handler = EventHandler.of("billing", "shop.*", Object.class, (_, event) -> {
             assertThat(event.connection().getTransactionIsolation()).isEqualTo(Connection.TRANSACTION_READ_COMMITTED);
             Invoice invoice = new Invoice();
             invoice.id = event.id();
@@ -272,10 +272,10 @@ class ApplicationTransactionsTest {
                     Sql.run(command.connection(), "SELECT count(*) FROM invoice FOR UPDATE");
                     return Result.success();
                 }))
-                .add(billing("bill", 5, sessions, command -> Result.success()))
-                .add(billing("violate", -5, sessions, command -> Result.success()))
-                .add(billing("fail", 5, sessions, command -> Result.failure("declined")))
-                .add(billing("rollback-only", 5, sessions, command -> {
+                .add(billing("bill", 5, sessions, _ -> Result.success()))
+                .add(billing("violate", -5, sessions, _ -> Result.success()))
+                .add(billing("fail", 5, sessions, _ -> Result.failure("declined")))
+                .add(billing("rollback-only", 5, sessions, _ -> {
                     sessions.getCurrentSession().getTransaction().setRollbackOnly();
                     return Result.success();
                 }))

@@ -70,7 +70,7 @@ final class Backlog implements AutoCloseable {
     final CountingManager manager = new CountingManager();
     final Map<UUID, Script> scripts = new ConcurrentHashMap<>();
     final String table;
-    volatile Script usualScript = row -> Result.success();
+    volatile Script usualScript = _ -> Result.success();
 
     private final Mode mode;
     private final String topic;
@@ -157,8 +157,7 @@ final class Backlog implements AutoCloseable {
         List<UUID> ids = new ArrayList<>();
         for (int i = 0; i < count; i++) {
             ids.add(send("shop.ship", key, tenant, user));
-            idsByKey.computeIfAbsent(key, any -> new ArrayList<>())
-                    .add(ids.get(i).toString());
+            idsByKey.computeIfAbsent(key, _ -> new ArrayList<>()).add(ids.get(i).toString());
         }
         return ids;
     }

@@ -47,7 +47,7 @@ class BacklogTest {
         try (Backlog backlog = new Backlog(stack, mode)) {
             backlog.start(true, backlog.context(true));
             List<UUID> failing = backlog.send("failing", 5, "north", "ann");
-            backlog.scripts.put(failing.get(2), row -> Result.failure("declined"));
+            backlog.scripts.put(failing.get(2), _ -> Result.failure("declined"));
             for (int key = 0; key < 8; key++) {
                 List<UUID> ids =
                         backlog.send("key-" + key, 4, key % 2 == 0 ? "north" : "south", key < 4 ? "ann" : "bob");

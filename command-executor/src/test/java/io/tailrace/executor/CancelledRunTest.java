@@ -100,7 +100,7 @@ class CancelledRunTest {
     private Handlers.Builder handlers(ExecutorFixture shop) {
         return Handlers.builder()
                 .add(EffectHandlers.handler("inside", command -> cancelMeanwhile(shop, command.id())))
-                .add(EffectHandlers.handler("rejects", command -> Result.rejected("no")))
+                .add(EffectHandlers.handler("rejects", _ -> Result.rejected("no")))
                 .add(EffectHandlers.succeeding("ship"))
                 .add(new ExternalHandler() {
                     @Override

@@ -32,7 +32,7 @@ final class ChildExecutor {
         CommandExecutor executor = new CommandExecutor(
                 config,
                 Handlers.of(
-                        EffectHandlers.handler("ship", command -> {
+                        EffectHandlers.handler("ship", _ -> {
                             System.out.println("in the handler");
                             // Simulates slow work.
                             if (never.await(millis, TimeUnit.MILLISECONDS)) {
@@ -41,8 +41,8 @@ final class ChildExecutor {
                             System.out.println("ran " + runs.incrementAndGet());
                             return Result.success();
                         }),
-                        EffectHandlers.handler("reject", command -> Result.rejected("no")),
-                        EffectHandlers.handler("halt", command -> {
+                        EffectHandlers.handler("reject", _ -> Result.rejected("no")),
+                        EffectHandlers.handler("halt", _ -> {
                             Runtime.getRuntime().halt(3);
                             return Result.success();
                         })),

@@ -88,7 +88,7 @@ class ClaimTakeoverTest {
             CountDownLatch inHandlers = new CountDownLatch(4);
             CountDownLatch go = new CountDownLatch(1);
             AtomicInteger runs = new AtomicInteger();
-            shop.executor(EffectHandlers.handler("ship", command -> {
+            shop.executor(EffectHandlers.handler("ship", _ -> {
                 runs.incrementAndGet();
                 inHandlers.countDown();
                 go.await();
@@ -103,7 +103,7 @@ class ClaimTakeoverTest {
             inHandlers.await();
             SimpleMeterRegistry meters = new SimpleMeterRegistry();
             AtomicInteger elsewhere = new AtomicInteger();
-            shop.executor(shop.config, meters, EffectHandlers.handler("ship", command -> {
+            shop.executor(shop.config, meters, EffectHandlers.handler("ship", _ -> {
                 elsewhere.incrementAndGet();
                 return Result.success();
             }));

@@ -92,7 +92,7 @@ class CommandExecutorTest {
     void retriesUntilSuccessAndRepliesToEveryDispatch(Stack stack) throws Exception {
         try (ExecutorFixture shop = ExecutorFixture.open(stack)) {
             AtomicInteger runs = new AtomicInteger();
-            shop.executor(EffectHandlers.handler("ship", command -> {
+            shop.executor(EffectHandlers.handler("ship", _ -> {
                 if (runs.incrementAndGet() < 3) {
                     throw new IllegalStateException("warehouse closed");
                 }
@@ -132,7 +132,7 @@ class CommandExecutorTest {
     @Test
     void exhaustedRetriesPublishDeadLetterWithErrorDetails(Stack stack) throws Exception {
         try (ExecutorFixture shop = ExecutorFixture.open(stack)) {
-            shop.executor(EffectHandlers.handler("ship", command -> Result.failure("never")));
+            shop.executor(EffectHandlers.handler("ship", _ -> Result.failure("never")));
             UUID id = shop.sendDue("ship", "o-1");
             shop.dispatch(shop.replyRecordsTo(id, 1).get(0));
             shop.dispatch(shop.replyRecordsTo(id, 2).get(1));
@@ -161,7 +161,7 @@ class CommandExecutorTest {
         record Order(@Nullable String customer) {}
         try (ExecutorFixture shop = ExecutorFixture.open(stack)) {
             shop.executor(
-                    EffectHandlers.handler("rejects", command -> Result.rejected("closed account")),
+                    EffectHandlers.handler("rejects", _ -> Result.rejected("closed account")),
                     EffectHandlers.handler("unreadable", command -> {
                         command.payloadAs(Integer.class);
                         return Result.success();
@@ -196,7 +196,7 @@ class CommandExecutorTest {
     void snoozeAndUnavailableUseNoAttempt(Stack stack) throws Exception {
         try (ExecutorFixture shop = ExecutorFixture.open(stack)) {
             AtomicInteger runs = new AtomicInteger();
-            shop.executor(EffectHandlers.handler("ship", command -> switch (runs.incrementAndGet()) {
+            shop.executor(EffectHandlers.handler("ship", _ -> switch (runs.incrementAndGet()) {
                 case 1 -> Result.snooze(Instant.now().plusMillis(300));
                 case 2 -> Result.unavailable("carrier", Duration.ofMillis(100));
                 default -> Result.success();

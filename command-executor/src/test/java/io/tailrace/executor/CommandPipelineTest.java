@@ -122,7 +122,7 @@ class CommandPipelineTest {
                     shop,
                     Handlers.builder()
                             .add(EffectHandlers.succeeding("vetoed"))
-                            .add(EffectHandlers.handler("throws", command -> {
+                            .add(EffectHandlers.handler("throws", _ -> {
                                 throw new CommandRejected("no such order");
                             }))
                             .add(writes));
@@ -182,10 +182,7 @@ class CommandPipelineTest {
     @Test
     void unreadablePayloadBecomesDeadLetterWithoutLeakingValues(Stack stack) throws Exception {
         try (ExecutorFixture shop = ExecutorFixture.open(stack)) {
-            start(
-                    shop,
-                    Handlers.builder()
-                            .add(CommandHandler.of("ship", Numbered.class, (payload, command) -> Result.success())));
+            start(shop, Handlers.builder().add(CommandHandler.of("ship", Numbered.class, (_, _) -> Result.success())));
             UUID id = shop.insert("ship", null);
             stack.execute(
                     "UPDATE tailrace.internal_command SET payload = '{\"n\": \"s3cret\"}' WHERE id = '" + id + "'");

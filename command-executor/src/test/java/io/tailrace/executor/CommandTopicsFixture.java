@@ -57,7 +57,7 @@ final class CommandTopicsFixture {
     void deleteRecords() throws Exception {
         try (Admin admin = shop.stack.admin()) {
             admin.deleteRecords(endOffsets().keySet().stream()
-                            .collect(Collectors.toMap(Function.identity(), each -> RecordsToDelete.beforeOffset(-1))))
+                            .collect(Collectors.toMap(Function.identity(), _ -> RecordsToDelete.beforeOffset(-1))))
                     .all()
                     .get();
         }

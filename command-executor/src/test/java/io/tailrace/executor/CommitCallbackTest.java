@@ -40,7 +40,7 @@ class CommitCallbackTest {
             CountingManager manager = new CountingManager();
             stack.execute("CREATE TABLE answer (outcome text)");
             Handlers handlers = Handlers.builder()
-                    .add(EffectHandlers.handler("bill", command -> {
+                    .add(EffectHandlers.handler("bill", _ -> {
                         manager.afterClose =
                                 "INSERT INTO answer SELECT outcome FROM tailrace.schedule_command('bill', 'd', 'ignore')";
                         return Result.rejected("declined");

@@ -86,7 +86,7 @@ final class CountingManager implements Transactions {
 
     private <T> T counting(Class<T> type, Object target) {
         return type.cast(Proxy.newProxyInstance(
-                type.getClassLoader(), new Class<?>[] {type}, (proxy, method, arguments) -> {
+                type.getClassLoader(), new Class<?>[] {type}, (_, method, arguments) -> {
                     if (method.getName().startsWith("execute")) {
                         roundTrips.incrementAndGet();
                     }

@@ -48,7 +48,7 @@ class CrashSuspectsTest {
                 String key = i % 4 == 0 ? null : "k" + i % 7;
                 UUID id = shop.sendDue("ship", key);
                 if (key != null) {
-                    expected.computeIfAbsent(key, k -> new ArrayList<>()).add(id.toString());
+                    expected.computeIfAbsent(key, _ -> new ArrayList<>()).add(id.toString());
                 }
                 if (i == 20) {
                     poison = shop.sendDue("halt", "p");
@@ -302,7 +302,7 @@ class CrashSuspectsTest {
             UUID suspect = shop.sendDue("ship", "a");
             killInTheHandler(shop);
             AtomicInteger runs = new AtomicInteger();
-            shop.executor(EffectHandlers.handler("ship", command -> {
+            shop.executor(EffectHandlers.handler("ship", _ -> {
                 if (runs.incrementAndGet() == 1) {
                     stack.execute("SELECT tailrace.requeue_command('" + replayed + "')");
                     throw new SQLException("once more", "40001");

@@ -125,8 +125,7 @@ class DeclaredSettingsTest {
     }
 
     private static Handlers.Builder handling(String subscription, String pattern) {
-        return Handlers.builder()
-                .add(EventHandler.of(subscription, pattern, String.class, (text, event) -> Result.success()));
+        return Handlers.builder().add(EventHandler.of(subscription, pattern, String.class, (_, _) -> Result.success()));
     }
 
     private static TailraceConfig read(Map<String, ?> sections) {

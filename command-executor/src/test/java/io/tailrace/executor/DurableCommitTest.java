@@ -80,7 +80,7 @@ class DurableCommitTest {
 
     @Test
     void externalHandlersAndWebhooks(Stack stack) throws Exception {
-        try (StubHttpServer endpoint = new StubHttpServer(number -> StubHttpServer.status(204));
+        try (StubHttpServer endpoint = new StubHttpServer(_ -> StubHttpServer.status(204));
                 ExecutorFixture shop = ExecutorFixture.open(
                         stack,
                         defaultsWith(Map.of(
@@ -89,7 +89,7 @@ class DurableCommitTest {
             for (int i = 0; i < KEYS * ROWS_OF_KEY; i++) {
                 shop.sendDue(i % 2 == 0 ? "notify" : "call", "key-" + i % KEYS);
             }
-            ExternalHandler call = ExternalHandler.of("call", Object.class, (payload, command) -> Result.success());
+            ExternalHandler call = ExternalHandler.of("call", Object.class, (_, _) -> Result.success());
             shop.executor(shop.config, new SimpleMeterRegistry(), Handlers.of(call));
             shop.awaitCount(
                     "SELECT count(*) FROM tailrace.internal_command WHERE status = 'COMPLETED'", KEYS * ROWS_OF_KEY);

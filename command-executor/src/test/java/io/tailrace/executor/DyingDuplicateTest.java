@@ -51,7 +51,7 @@ class DyingDuplicateTest {
                 Connection caller = stack.connect()) {
             Handlers handlers = Handlers.builder()
                     .transactions(new JtaTransactions(manager, pool, () -> {}))
-                    .add(EffectHandlers.handler("bill", command -> {
+                    .add(EffectHandlers.handler("bill", _ -> {
                         started.release();
                         mayFail.acquire();
                         throw new IllegalStateException("the last attempt fails");

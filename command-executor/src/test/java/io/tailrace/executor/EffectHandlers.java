@@ -33,7 +33,7 @@ final class EffectHandlers {
     }
 
     static CommandHandler succeeding(String name) {
-        return handler(name, command -> Result.success());
+        return handler(name, _ -> Result.success());
     }
 
     static void write(CommandContext command, String note) throws SQLException {

@@ -226,7 +226,7 @@ class EventPipelineTest {
                                     payload -> ((ObjectNode) payload)
                                             .put("n", payload.get("n").intValue() + 40)))
                             // A command upcaster of the same name must not apply.
-                            .add(Upcaster.of("shop.shipped", 1, payload -> {
+                            .add(Upcaster.of("shop.shipped", 1, _ -> {
                                 throw new IllegalStateException("not of the event");
                             })));
             UUID first = billing.send("shop.shipped", Map.of());
@@ -255,8 +255,7 @@ class EventPipelineTest {
             billing.executor(
                     MissingConfig.DEFAULT,
                     Handlers.builder()
-                            .add(EventHandler.of(
-                                    BILLING, "shop.named", Named.class, (payload, event) -> Result.success())));
+                            .add(EventHandler.of(BILLING, "shop.named", Named.class, (_, _) -> Result.success())));
             UUID id = billing.send("shop.named", Map.of());
             billing.await(id, "DEAD turn=1 attempts=1 hold= reason=payload-unreadable");
             assertThat(billing.queryText("SELECT last_error FROM tailrace.delivery WHERE event_id = '" + id + "'"))
@@ -304,8 +303,8 @@ class EventPipelineTest {
                     shop.config.subscribing(List.of(new SubscriptionConfig(BILLING, List.of("shop.*")))),
                     registry,
                     Handlers.builder()
-                            .add(EventHandler.of(BILLING, "*", Object.class, (payload, event) -> Result.failure("no")))
-                            .add(EffectHandlers.handler("ship", command -> Result.failure("no")))
+                            .add(EventHandler.of(BILLING, "*", Object.class, (_, _) -> Result.failure("no")))
+                            .add(EffectHandlers.handler("ship", _ -> Result.failure("no")))
                             .build());
             shop.awaitUntil(() -> executor.health().isReady());
             String retry = shop.config.topicNames().retry(BILLING);

@@ -211,7 +211,7 @@ class ExecutorOutageTest {
     void databaseRestartKeepsEffectsExactlyOnceAndInOrder(Stack stack) throws Exception {
         try (ExecutorFixture shop = ExecutorFixture.open(stack)) {
             CountDownLatch half = new CountDownLatch(60);
-            CommandExecutor executor = shop.executor(EffectHandlers.handler("ship", command -> {
+            CommandExecutor executor = shop.executor(EffectHandlers.handler("ship", _ -> {
                 half.countDown();
                 return Result.success();
             }));
@@ -249,7 +249,7 @@ class ExecutorOutageTest {
         try (ExecutorFixture shop = ExecutorFixture.open(stack)) {
             CountDownLatch inHandler = new CountDownLatch(1);
             CountDownLatch go = new CountDownLatch(1);
-            CommandExecutor executor = shop.executor(EffectHandlers.handler("ship", command -> {
+            CommandExecutor executor = shop.executor(EffectHandlers.handler("ship", _ -> {
                 inHandler.countDown();
                 go.await();
                 return Result.failure("no");
@@ -281,12 +281,12 @@ class ExecutorOutageTest {
             CountDownLatch inHandlers = new CountDownLatch(3);
             CountDownLatch never = new CountDownLatch(1);
             CommandExecutor executor = shop.executor(
-                    EffectHandlers.handler("finishes", command -> {
+                    EffectHandlers.handler("finishes", _ -> {
                         inHandlers.countDown();
                         inHandlers.await();
                         return Result.success();
                     }),
-                    EffectHandlers.handler("sleeps", command -> {
+                    EffectHandlers.handler("sleeps", _ -> {
                         inHandlers.countDown();
                         never.await();
                         return Result.success();
@@ -364,7 +364,7 @@ class ExecutorOutageTest {
 
             assertThat(warningsOfLookingForPeers(shop, admin, Handlers.of(EffectHandlers.succeeding("ship"))))
                     .isEmpty();
-            ExternalHandler hook = ExternalHandler.of("unused", String.class, (payload, command) -> Result.success());
+            ExternalHandler hook = ExternalHandler.of("unused", String.class, (_, _) -> Result.success());
             assertThat(warningsOfLookingForPeers(
                             shop,
                             admin,

@@ -102,7 +102,7 @@ class ExternalHandlerTest {
             CountDownLatch running = new CountDownLatch(1);
             CountDownLatch done = new CountDownLatch(1);
             shop.executor(
-                    external("call", command -> {
+                    external("call", _ -> {
                         running.countDown();
                         done.await();
                         return Result.success();
@@ -130,16 +130,16 @@ class ExternalHandlerTest {
         try (ExecutorFixture shop = ExecutorFixture.open(stack, lease(Duration.ofSeconds(30)))) {
             AtomicInteger runs = new AtomicInteger();
             shop.executor(
-                    external("fails", command -> {
+                    external("fails", _ -> {
                         throw new IllegalStateException("mailbox full");
                     }),
                     external(
                             "snoozes",
-                            command -> runs.incrementAndGet() == 1
+                            _ -> runs.incrementAndGet() == 1
                                     ? Result.unavailable("mail", Duration.ZERO)
                                     : Result.success()),
-                    external("rejects", command -> Result.rejected("no such address")),
-                    external("hangs", Optional.of(Duration.ofMillis(200)), command -> {
+                    external("rejects", _ -> Result.rejected("no such address")),
+                    external("hangs", Optional.of(Duration.ofMillis(200)), _ -> {
                         new CountDownLatch(1).await();
                         return Result.success();
                     }));
@@ -171,7 +171,7 @@ class ExternalHandlerTest {
         try (ExecutorFixture shop = ExecutorFixture.open(stack, lease(Duration.ofSeconds(5)))) {
             AtomicInteger runs = new AtomicInteger();
             SimpleMeterRegistry meters = new SimpleMeterRegistry();
-            shop.executor(shop.config, meters, external("call", Optional.of(Duration.ofHours(1)), command -> {
+            shop.executor(shop.config, meters, external("call", Optional.of(Duration.ofHours(1)), _ -> {
                 runs.incrementAndGet();
                 new CountDownLatch(1).await();
                 return Result.success();
@@ -200,15 +200,12 @@ class ExternalHandlerTest {
         try (ExecutorFixture shop = ExecutorFixture.open(stack, config)) {
             CountDownLatch unblock = new CountDownLatch(1);
             SimpleMeterRegistry meters = new SimpleMeterRegistry();
-            CommandHandler inTransaction = EffectHandlers.handler("stubborn", command -> {
+            CommandHandler inTransaction = EffectHandlers.handler("stubborn", _ -> {
                 awaitUninterruptibly(unblock);
                 return Result.success();
             });
             CommandExecutor executor = shop.executor(
-                    shop.config,
-                    meters,
-                    inTransaction,
-                    external("deaf", Optional.of(Duration.ofMillis(200)), command -> {
+                    shop.config, meters, inTransaction, external("deaf", Optional.of(Duration.ofMillis(200)), _ -> {
                         // Like a blocking socket read.
                         awaitUninterruptibly(unblock);
                         return Result.success();
@@ -245,7 +242,7 @@ class ExternalHandlerTest {
         while (latch.getCount() > 0) {
             try {
                 latch.await();
-            } catch (InterruptedException ignored) {
+            } catch (InterruptedException _) {
                 // Ignored on purpose.
             }
         }
@@ -258,7 +255,7 @@ class ExternalHandlerTest {
                 .with(Duration.ofMinutes(5), Map.of());
         try (ExecutorFixture shop = ExecutorFixture.open(stack, config)) {
             CountDownLatch running = new CountDownLatch(1);
-            CommandExecutor executor = shop.executor(external("call", command -> {
+            CommandExecutor executor = shop.executor(external("call", _ -> {
                 running.countDown();
                 new CountDownLatch(1).await();
                 return Result.success();
@@ -271,7 +268,7 @@ class ExternalHandlerTest {
                     .containsEntry("attempts", "0")
                     .containsEntry("turn", "0")
                     .containsEntry("claim_token", null);
-            shop.executor(external("call", command -> Result.success()));
+            shop.executor(external("call", _ -> Result.success()));
             assertThat(shop.awaitStatus(id, "COMPLETED")).containsEntry("attempts", "0");
         }
     }
@@ -284,11 +281,10 @@ class ExternalHandlerTest {
                 TcpProxy proxy = TcpProxy.to("127.0.0.1", stack.postgres().port())) {
             DatabaseFaults.delayCommits(stack, "NEW.claim_token IS NOT NULL");
             AtomicInteger runs = new AtomicInteger();
-            shop.executor(
-                    DatabaseFaults.proxiedConfig(proxy, shop), new SimpleMeterRegistry(), external("call", command -> {
-                        runs.incrementAndGet();
-                        return Result.success();
-                    }));
+            shop.executor(DatabaseFaults.proxiedConfig(proxy, shop), new SimpleMeterRegistry(), external("call", _ -> {
+                runs.incrementAndGet();
+                return Result.success();
+            }));
             UUID id = shop.sendDue("call", "k");
             shop.awaitCount(DatabaseFaults.COUNT_DELAYED_COMMITS, 1);
             proxy.abandonAll();
@@ -305,8 +301,8 @@ class ExternalHandlerTest {
     void takeoverFromKilledWorkerUsesOneAttempt(Stack stack) throws Exception {
         CountDownLatch never = new CountDownLatch(1);
         try (ExecutorFixture shop = ExecutorFixture.open(stack, lease(Duration.ofSeconds(3)));
-                StubHttpServer dependency = new StubHttpServer(
-                        number -> number == 1 ? exchange -> never.await() : StubHttpServer.status(200))) {
+                StubHttpServer dependency =
+                        new StubHttpServer(number -> number == 1 ? _ -> never.await() : StubHttpServer.status(200))) {
             UUID id;
             UUID next;
             try (ChildJvm child = child(shop, dependency)) {

@@ -84,7 +84,7 @@ class FailingNeighbourTest {
                     "billing",
                     "shop.paid",
                     Object.class,
-                    (payload, event) -> "north".equals(event.origin().tenantId()) ? UNAVAILABLE : Result.success());
+                    (_, event) -> "north".equals(event.origin().tenantId()) ? UNAVAILABLE : Result.success());
             shop.executor(
                     shop.config.subscribing(List.of(billing)),
                     new SimpleMeterRegistry(),

@@ -374,9 +374,8 @@ class FastPathTest {
     void reportsHandledWhenConnectionIsLostAfterCommit(Stack stack) throws Exception {
         try (FastPathFixture two = new FastPathFixture(stack)) {
             UUID id = two.publish(null);
-            DataSource losing = proxy(
-                    DataSource.class,
-                    (proxy, method, arguments) -> terminatedAfterCommit(two.database.getConnection(), stack));
+            DataSource losing =
+                    proxy(DataSource.class, (_, _, _) -> terminatedAfterCommit(two.database.getConnection(), stack));
             assertThat(two.fast.dispatch(losing, List.of(id)))
                     .containsExactly(new Dispatched(id, Outcome.HANDLED, Optional.empty()));
             assertThat(two.shop.effects(id)).isEqualTo(1);
@@ -384,7 +383,7 @@ class FastPathTest {
     }
 
     private static Connection terminatedAfterCommit(Connection real, Stack stack) {
-        return proxy(Connection.class, (proxy, method, arguments) -> {
+        return proxy(Connection.class, (_, method, arguments) -> {
             Object result;
             try {
                 result = method.invoke(real, arguments);

@@ -109,7 +109,7 @@ class HandlerRunTest {
                 ExecutorFixture.open(stack, ExecutorTestConfigs.withTimeout(Duration.ofMillis(500)))) {
             CountDownLatch never = new CountDownLatch(1);
             shop.executor(
-                    EffectHandlers.handler("sleeps", command -> {
+                    EffectHandlers.handler("sleeps", _ -> {
                         never.await();
                         return Result.success();
                     }),

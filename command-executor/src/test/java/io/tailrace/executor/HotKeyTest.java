@@ -45,7 +45,7 @@ class HotKeyTest {
             CountDownLatch half = new CountDownLatch(1);
             CountDownLatch down = new CountDownLatch(1);
             AtomicInteger runs = new AtomicInteger();
-            shop.executor(EffectHandlers.handler("ship", command -> {
+            shop.executor(EffectHandlers.handler("ship", _ -> {
                 int run = runs.incrementAndGet();
                 if (run == 1) {
                     queued.await();
@@ -79,7 +79,7 @@ class HotKeyTest {
                 Connection open = stack.connect()) {
             CountDownLatch queued = new CountDownLatch(1);
             shop.executor(
-                    EffectHandlers.handler("first", command -> {
+                    EffectHandlers.handler("first", _ -> {
                         queued.await();
                         return Result.success();
                     }),
@@ -114,12 +114,12 @@ class HotKeyTest {
         try (ExecutorFixture shop = ExecutorFixture.open(stack)) {
             CountDownLatch queued = new CountDownLatch(1);
             shop.executor(
-                    EffectHandlers.handler("first", command -> {
+                    EffectHandlers.handler("first", _ -> {
                         queued.await();
                         return Result.success();
                     }),
                     EffectHandlers.succeeding("ship"),
-                    EffectHandlers.handler("fail", command -> Result.failure("no")));
+                    EffectHandlers.handler("fail", _ -> Result.failure("no")));
             List<UUID> ids = new ArrayList<>();
             String[] names = {"first", "ship", "ship", "fail", "ship", "ship"};
             for (int i = 0; i < names.length; i++) {
@@ -157,18 +157,18 @@ class HotKeyTest {
                 try {
                     take.await();
                     DatabaseFaults.lockKey(shop, other, "hot");
-                } catch (InterruptedException e) {
+                } catch (InterruptedException _) {
                     Thread.currentThread().interrupt();
                 }
             });
             locker.start();
             AtomicInteger runs = new AtomicInteger();
             shop.executor(
-                    EffectHandlers.handler("first", command -> {
+                    EffectHandlers.handler("first", _ -> {
                         queued.await();
                         return Result.success();
                     }),
-                    EffectHandlers.handler("ship", command -> {
+                    EffectHandlers.handler("ship", _ -> {
                         if (runs.incrementAndGet() == 3) {
                             take.countDown();
                             while (DatabaseFaults.count(watch, DatabaseFaults.COUNT_KEY_LOCK_WAITERS) == 0) {

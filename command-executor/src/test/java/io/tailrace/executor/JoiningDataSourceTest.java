@@ -137,7 +137,7 @@ class JoiningDataSourceTest {
     void lentConnectionBehavesAsThePoolsDoes() throws Exception {
         pool.setAutoCommit(false);
         AtomicReference<Connection> retained = new AtomicReference<>();
-        handle("bill", command -> {
+        handle("bill", _ -> {
             try (Connection outer = joining.getConnection()) {
                 Sql.run(outer, INSERT, "committed");
                 try (Connection inner = joining.getConnection()) {
@@ -171,9 +171,9 @@ class JoiningDataSourceTest {
         Map<String, String> errors = new HashMap<>();
         Map.<String, Work>of(
                         "was open",
-                        command -> Sql.run(begin(), INSERT, "open"),
+                        _ -> Sql.run(begin(), INSERT, "open"),
                         "has undone the other connection's work",
-                        command -> {
+                        _ -> {
                             try (Connection outer = begin()) {
                                 Sql.run(outer, INSERT, "outer");
                                 DSL.using(joining, SQLDialect.POSTGRES).execute(INSERT, "audit");
@@ -190,13 +190,13 @@ class JoiningDataSourceTest {
                             }
                         },
                         "above READ COMMITTED",
-                        command -> begin().setTransactionIsolation(Connection.TRANSACTION_SERIALIZABLE),
+                        _ -> begin().setTransactionIsolation(Connection.TRANSACTION_SERIALIZABLE),
                         "COMMIT is refused",
-                        command -> Sql.run(begin(), "COMMIT"),
+                        _ -> Sql.run(begin(), "COMMIT"),
                         "another login",
-                        command -> joining.getConnection("postgres", "").close(),
+                        _ -> joining.getConnection("postgres", "").close(),
                         "has not been given",
-                        command -> new JoiningDataSource(pool).getConnection().close())
+                        _ -> new JoiningDataSource(pool).getConnection().close())
                 .forEach((error, work) -> {
                     String name = "unsafe-" + errors.size();
                     errors.put(name, error);
@@ -270,7 +270,7 @@ class JoiningDataSourceTest {
     void fastPathRefusesIt() {
         var config = fixture.config.subscribing(List.of(new SubscriptionConfig(
                 "billing", List.of("shop.*"), SubscriptionConfig.From.EARLIEST, 2, ExecutorTestConfigs.FAST_RETRY)));
-        handlers.add(EventHandler.of("billing", "shop.*", Object.class, (payload, event) -> Result.success()));
+        handlers.add(EventHandler.of("billing", "shop.*", Object.class, (_, _) -> Result.success()));
 
         assertThatThrownBy(() ->
                         new FastPath(config, "billing", handlers.build(), new SimpleMeterRegistry(), Clock.systemUTC()))

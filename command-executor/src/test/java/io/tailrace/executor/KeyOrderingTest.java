@@ -33,7 +33,7 @@ class KeyOrderingTest {
             Semaphore go = new Semaphore(0);
             AtomicBoolean failing = new AtomicBoolean(true);
             shop.executor(
-                    EffectHandlers.handler("ship", command -> {
+                    EffectHandlers.handler("ship", _ -> {
                         go.acquire();
                         return failing.getAndSet(false) ? Result.failure("once") : Result.success();
                     }),
@@ -83,8 +83,8 @@ class KeyOrderingTest {
         try (ExecutorFixture shop = ExecutorFixture.open(stack)) {
             AtomicBoolean failing = new AtomicBoolean(true);
             shop.executor(
-                    EffectHandlers.handler("remind", command -> Result.failure("not yet")),
-                    EffectHandlers.handler("pay", command -> failing.get() ? Result.failure("no") : Result.success()));
+                    EffectHandlers.handler("remind", _ -> Result.failure("not yet")),
+                    EffectHandlers.handler("pay", _ -> failing.get() ? Result.failure("no") : Result.success()));
             UUID reminder = shop.sendDue("remind", "o-1");
             String place = String.valueOf(shop.repliesTo(reminder, 1).get(0).get("tailrace-place"));
             stack.execute("SELECT tailrace.reschedule_command('" + reminder + "', now() + interval '30 days')");
@@ -116,7 +116,7 @@ class KeyOrderingTest {
             CountDownLatch fail = new CountDownLatch(1);
             AtomicInteger runs = new AtomicInteger();
             SimpleMeterRegistry meters = new SimpleMeterRegistry();
-            shop.executor(shop.config, meters, EffectHandlers.handler("ship", command -> {
+            shop.executor(shop.config, meters, EffectHandlers.handler("ship", _ -> {
                 runs.incrementAndGet();
                 inHandler.countDown();
                 fail.await();
@@ -153,7 +153,7 @@ class KeyOrderingTest {
             CountDownLatch inHandler = new CountDownLatch(keys.size());
             CountDownLatch fail = new CountDownLatch(1);
             AtomicInteger others = new AtomicInteger();
-            shop.executor(EffectHandlers.handler("ship", command -> {
+            shop.executor(EffectHandlers.handler("ship", _ -> {
                 inHandler.countDown();
                 fail.await();
                 return Result.failure("no");
@@ -161,7 +161,7 @@ class KeyOrderingTest {
             Map<String, List<UUID>> rows = new HashMap<>();
             for (String key : keys) {
                 for (int i = 0; i < 4; i++) {
-                    rows.computeIfAbsent(key, k -> new ArrayList<>()).add(shop.sendDue("ship", key));
+                    rows.computeIfAbsent(key, _ -> new ArrayList<>()).add(shop.sendDue("ship", key));
                 }
             }
             inHandler.await();
@@ -170,7 +170,7 @@ class KeyOrderingTest {
             for (int i = 0; i < 3; i++) {
                 SimpleMeterRegistry registry = new SimpleMeterRegistry();
                 meters.add(registry);
-                shop.executor(shop.config, registry, EffectHandlers.handler("ship", command -> {
+                shop.executor(shop.config, registry, EffectHandlers.handler("ship", _ -> {
                     others.incrementAndGet();
                     return Result.success();
                 }));
@@ -205,15 +205,15 @@ class KeyOrderingTest {
         try (ExecutorFixture shop = ExecutorFixture.open(stack)) {
             AtomicInteger runs = new AtomicInteger();
             shop.executor(
-                    EffectHandlers.handler("fails", command -> {
+                    EffectHandlers.handler("fails", _ -> {
                         runs.incrementAndGet();
                         return Result.failure("no");
                     }),
-                    EffectHandlers.handler("refuses", command -> {
+                    EffectHandlers.handler("refuses", _ -> {
                         runs.incrementAndGet();
                         return Result.rejected("never");
                     }),
-                    EffectHandlers.handler("ship", command -> {
+                    EffectHandlers.handler("ship", _ -> {
                         runs.incrementAndGet();
                         return Result.success();
                     }));
@@ -258,8 +258,8 @@ class KeyOrderingTest {
     void requeuedRowRunsOnlyAtNewRevision(Stack stack) throws Exception {
         try (ExecutorFixture shop = ExecutorFixture.open(stack)) {
             AtomicBoolean repaired = new AtomicBoolean();
-            shop.executor(EffectHandlers.handler(
-                    "ship", command -> repaired.get() ? Result.success() : Result.rejected("broken")));
+            shop.executor(
+                    EffectHandlers.handler("ship", _ -> repaired.get() ? Result.success() : Result.rejected("broken")));
             UUID id = shop.sendDue("ship", "o-1");
             ConsumerRecord<byte[], byte[]> dead = shop.replyRecordsTo(id, 1).get(0);
             repaired.set(true);

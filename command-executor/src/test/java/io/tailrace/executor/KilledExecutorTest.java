@@ -33,7 +33,7 @@ class KilledExecutorTest {
                 String key = i % 5 == 0 ? null : "k" + i % 13;
                 UUID id = shop.sendDue("ship", key);
                 if (key != null) {
-                    expected.computeIfAbsent(key, k -> new ArrayList<>()).add(id.toString());
+                    expected.computeIfAbsent(key, _ -> new ArrayList<>()).add(id.toString());
                 }
             }
             for (int kill = 1; kill <= 3; kill++) {

@@ -55,7 +55,7 @@ class LimitedRunsTest {
                     config,
                     each,
                     EffectHandlers.handler("partner.write", this::run),
-                    ExternalHandler.of("partner.call", Object.class, (payload, command) -> run(command)),
+                    ExternalHandler.of("partner.call", Object.class, (_, command) -> run(command)),
                     EffectHandlers.succeeding("free")));
             shop.awaitUntil(() -> meters.stream()
                     .allMatch(each ->
@@ -87,12 +87,12 @@ class LimitedRunsTest {
                             .map(name -> rate(name, 21, Duration.ofDays(1), name))
                             .toList()),
                     meters,
-                    EffectHandlers.handler("fail", command -> {
+                    EffectHandlers.handler("fail", _ -> {
                         starts.incrementAndGet();
                         return Result.failure("declined");
                     }),
                     EffectHandlers.handler("batch", this::run),
-                    ExternalHandler.of("call", Object.class, (payload, command) -> run(command)),
+                    ExternalHandler.of("call", Object.class, (_, command) -> run(command)),
                     new SharingHandler());
 
             shop.awaitCount(COMMANDS + "status = 'PENDING' AND not_before IS NULL AND turn = 0", 0);
@@ -115,7 +115,7 @@ class LimitedRunsTest {
     void rateCountsRunOnlyWhenItReachesItsHandler(Stack stack) throws Exception {
         try (ExecutorFixture shop = ExecutorFixture.open(stack)) {
             CommandInterceptor rejectsFirst =
-                    (command, next) -> starts.incrementAndGet() == 1 ? Result.rejected("not allowed") : next.proceed();
+                    (_, next) -> starts.incrementAndGet() == 1 ? Result.rejected("not allowed") : next.proceed();
             shop.executor(
                     shop.config.limiting(List.of(rate("daily", 1, Duration.ofDays(1), "*"))),
                     new SimpleMeterRegistry(),

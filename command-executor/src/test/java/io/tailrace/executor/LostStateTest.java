@@ -24,7 +24,7 @@ class LostStateTest {
     @Test
     void commandsOfARecreatedTopicWaitBehindOlderOnes(Stack stack) throws Exception {
         try (ExecutorFixture shop = ExecutorFixture.open(stack)) {
-            CommandExecutor first = shop.executor(EffectHandlers.handler("bill", command -> Result.failure("no")));
+            CommandExecutor first = shop.executor(EffectHandlers.handler("bill", _ -> Result.failure("no")));
             UUID waiting = shop.sendDue("bill", "o-1");
             shop.repliesTo(waiting, 1);
             first.close();
@@ -55,7 +55,7 @@ class LostStateTest {
             shop.redeliver(twice, "bill", "o-1", 1, "1:2");
             shop.redeliver(twice, "bill", "o-1", 2, "1:2");
 
-            shop.executor(EffectHandlers.handler("bill", command -> Result.failure("no")));
+            shop.executor(EffectHandlers.handler("bill", _ -> Result.failure("no")));
 
             assertThat(shop.repliesTo(twice, 2).get(1))
                     .containsEntry("tailrace-kind", "behind")

@@ -33,7 +33,7 @@ class ManagerMistakesTest {
         try (ExecutorFixture shop = ExecutorFixture.open(stack)) {
             AtomicInteger runs = new AtomicInteger();
             Handlers handlers = Handlers.builder()
-                    .transactions(pool -> new JdbcTransaction(stack.connect()))
+                    .transactions(_ -> new JdbcTransaction(stack.connect()))
                     .add(EffectHandlers.handler("bill", command -> {
                         if (runs.incrementAndGet() <= 4) {
                             Sql.run(command.connection(), "SELECT pg_terminate_backend(pg_backend_pid())");
@@ -63,7 +63,7 @@ class ManagerMistakesTest {
         try (ExecutorFixture shop = ExecutorFixture.open(stack)) {
             stack.execute("CREATE ROLE " + role);
             Handlers handlers = Handlers.builder()
-                    .transactions(pool -> {
+                    .transactions(_ -> {
                         Connection connection = stack.connect();
                         Sql.run(connection, "SET ROLE " + role);
                         return new JdbcTransaction(connection);

@@ -43,10 +43,10 @@ class NoisyNeighbourTest {
         try (ExecutorFixture shop =
                 ExecutorFixture.open(stack, ExecutorTestConfigs.withTimeout(Duration.ofMinutes(2)))) {
             shop.executor(
-                    ExternalHandler.of("call", Object.class, (payload, command) -> hang()),
-                    EffectHandlers.handler("report", command -> hang()),
+                    ExternalHandler.of("call", Object.class, (_, _) -> hang()),
+                    EffectHandlers.handler("report", _ -> hang()),
                     EffectHandlers.succeeding("ship"),
-                    EffectHandlers.handler("bill", command -> Result.rejected("no")));
+                    EffectHandlers.handler("bill", _ -> Result.rejected("no")));
             send(shop, "call", 48, "NULL");
             send(shop, "report", 3_000, "NULL");
 
@@ -79,7 +79,7 @@ class NoisyNeighbourTest {
                     new SimpleMeterRegistry(),
                     Handlers.builder()
                             .add(EffectHandlers.succeeding("ship"))
-                            .add(EventHandler.of("billing", "shop.*", Object.class, (payload, event) -> {
+                            .add(EventHandler.of("billing", "shop.*", Object.class, (_, _) -> {
                                 allBusy.countDown();
                                 return hang();
                             }))
@@ -109,8 +109,8 @@ class NoisyNeighbourTest {
             shop.executor(
                     shop.config,
                     meters,
-                    ExternalHandler.of("call", Object.class, (payload, command) -> note.apply("call")),
-                    EffectHandlers.handler("ship", command -> note.apply("ship")));
+                    ExternalHandler.of("call", Object.class, (_, _) -> note.apply("call")),
+                    EffectHandlers.handler("ship", _ -> note.apply("ship")));
 
             shop.sendDue(shop.insert("call", "k"), "ship", "k", 0);
             shop.sendDue(shop.insert("ship", "k"), "call", "k", 0);
@@ -122,7 +122,7 @@ class NoisyNeighbourTest {
 
     @Test
     void timeoutsOfOneTenantOpenOnlyItsOwnBreaker(Stack stack) throws Exception {
-        try (StubHttpServer receiver = new StubHttpServer(number -> exchange -> released.await())) {
+        try (StubHttpServer receiver = new StubHttpServer(_ -> _ -> released.await())) {
             Duration second = Duration.ofSeconds(1);
             WebhookConfig hook = ExecutorTestConfigs.webhook(
                     Secret.of(receiver.url()), Duration.ofMillis(150), second, second, true, Map.of());
@@ -130,8 +130,7 @@ class NoisyNeighbourTest {
                     ExecutorTestConfigs.withTimeout(second).with(Duration.ofMinutes(1), Map.of("call", hook));
             try (ExecutorFixture shop = ExecutorFixture.open(stack, config)) {
                 shop.executor(
-                        EffectHandlers.handler("export", command -> hang()),
-                        EffectHandlers.handler("report", command -> hang()));
+                        EffectHandlers.handler("export", _ -> hang()), EffectHandlers.handler("report", _ -> hang()));
                 send(shop, "call", 12, "NULL");
                 send(shop, "export", 12, "'one'");
                 shop.awaitCount(BROKEN + " AND name = 'export@one'", 1);

@@ -215,7 +215,7 @@ class PausedCommandNamesTest {
     @Test
     void aWebhooksPatternResumesAMissingNameAndServesNewOnesByTheirOwnSettings(Stack stack) throws Exception {
         ExecutorConfig waiting = config(MissingHandler.WAIT, Map.of("shop.off", "not today"));
-        try (StubHttpServer endpoint = new StubHttpServer(number -> StubHttpServer.status(204));
+        try (StubHttpServer endpoint = new StubHttpServer(_ -> StubHttpServer.status(204));
                 ExecutorFixture shop = ExecutorFixture.open(stack, waiting)) {
             CommandExecutor old = shop.executor(EffectHandlers.succeeding("shop.bill"));
             UUID early = shop.sendDue("shop.ship", "o-1");
@@ -358,7 +358,7 @@ class PausedCommandNamesTest {
         try (ExecutorFixture shop = ExecutorFixture.open(stack)) {
             CountDownLatch running = new CountDownLatch(1);
             CountDownLatch go = new CountDownLatch(1);
-            shop.executor(EffectHandlers.handler("ship", command -> {
+            shop.executor(EffectHandlers.handler("ship", _ -> {
                 running.countDown();
                 go.await();
                 return Result.success();
@@ -383,7 +383,7 @@ class PausedCommandNamesTest {
                     "UPDATE tailrace.internal_command SET turn = 2, place = (1::bigint << 48) + 5, last_error = 'Unavailable'",
                     "INSERT INTO tailrace.pause (name, kind, probe, probe_at) VALUES ('ship', 'broken', '" + probe
                             + "', now() + interval '1 hour')");
-            shop.executor(EffectHandlers.handler("ship", command -> Result.snooze(Instant.MAX)));
+            shop.executor(EffectHandlers.handler("ship", _ -> Result.snooze(Instant.MAX)));
             dispatch(shop, probe);
             shop.repliesTo(probe, 1);
             shop.awaitCount("SELECT count(*) FROM tailrace.pause", 0);

@@ -45,7 +45,7 @@ class ReplyQuotaTest {
                     fixture.config.with(
                             new KafkaConfig(stack.bootstrapServers(), Map.of("client.id", stack.namespace()))),
                     new SimpleMeterRegistry(),
-                    CommandHandler.of("fails", String.class, (payload, command) -> {
+                    CommandHandler.of("fails", String.class, (_, _) -> {
                         runs.incrementAndGet();
                         return Result.rejected("no");
                     }));

@@ -165,13 +165,13 @@ class RunInterceptorTest {
 
     private Handlers.Builder handlers() {
         return Handlers.builder()
-                .add(CommandHandler.of("work", Object.class, (any, command) -> work(command)))
+                .add(CommandHandler.of("work", Object.class, (_, command) -> work(command)))
                 .add(CommandHandler.of(
                         "flaky",
                         Object.class,
-                        (any, command) -> command.attempt() == 1 ? Result.failure("declined") : work(command)))
-                .add(EventHandler.of("billing", "shop.*", Object.class, (any, event) -> work(event)))
-                .add(ExternalHandler.of("call", Object.class, (any, command) -> {
+                        (_, command) -> command.attempt() == 1 ? Result.failure("declined") : work(command)))
+                .add(EventHandler.of("billing", "shop.*", Object.class, (_, event) -> work(event)))
+                .add(ExternalHandler.of("call", Object.class, (_, command) -> {
                     stepsOf(command.id()).add("called for " + TENANT.get());
                     return Result.success();
                 }))
@@ -197,7 +197,7 @@ class RunInterceptorTest {
     }
 
     private List<String> stepsOf(UUID id) {
-        return steps.computeIfAbsent(id, any -> new CopyOnWriteArrayList<>());
+        return steps.computeIfAbsent(id, _ -> new CopyOnWriteArrayList<>());
     }
 
     private void expect(ExecutorFixture fixture, UUID id, String... expected) {

@@ -127,7 +127,7 @@ class ScrubberTest {
         failures.setLevel(Level.DEBUG);
         failures.addAppender(log);
         try (ExecutorFixture shop = ExecutorFixture.open(stack)) {
-            shop.executor(shop.config.with(channel), registry, EffectHandlers.handler("charge", command -> {
+            shop.executor(shop.config.with(channel), registry, EffectHandlers.handler("charge", _ -> {
                 throw new IllegalStateException("declined on 'web'");
             }));
             UUID rejected = shop.insert("..", "k");
@@ -270,7 +270,7 @@ class ScrubberTest {
     void externalHandlersSuccessErasesSecrets(Stack stack) throws Exception {
         RedactConfig secrets = new RedactConfig(Map.of(), Map.of("*", List.of("n")), RedactConfig.Scrub.ON_DONE);
         try (ExecutorFixture shop = ExecutorFixture.open(stack)) {
-            ExternalHandler call = ExternalHandler.of("call", Object.class, (payload, command) -> Result.success());
+            ExternalHandler call = ExternalHandler.of("call", Object.class, (_, _) -> Result.success());
             shop.executor(withSecrets(shop).with(secrets), registry, call);
 
             assertThat(shop.awaitStatus(shop.sendDue("call", "k"), "COMPLETED"))
@@ -320,11 +320,11 @@ class ScrubberTest {
     /** Returns a view of the pool that adds a counter for each connection that it hands out. */
     private static DataSource countingRollbacks(DataSource pool, List<AtomicInteger> counters) {
         ClassLoader loader = ScrubberTest.class.getClassLoader();
-        return (DataSource) Proxy.newProxyInstance(loader, new Class<?>[] {DataSource.class}, (source, open, none) -> {
+        return (DataSource) Proxy.newProxyInstance(loader, new Class<?>[] {DataSource.class}, (_, _, _) -> {
             Connection connection = pool.getConnection();
             AtomicInteger rollbacks = new AtomicInteger();
             counters.add(rollbacks);
-            return Proxy.newProxyInstance(loader, new Class<?>[] {Connection.class}, (proxy, method, arguments) -> {
+            return Proxy.newProxyInstance(loader, new Class<?>[] {Connection.class}, (_, method, arguments) -> {
                 rollbacks.addAndGet(method.getName().equals("rollback") ? 1 : 0);
                 try {
                     return method.invoke(connection, arguments);

@@ -38,7 +38,7 @@ class SharedEndpointTest {
     void backlogWaitsUnclaimedForThreeWorkersAndThenRunsOnce(Stack stack) throws Exception {
         Semaphore workers = new Semaphore(3, true);
         CountDownLatch released = new CountDownLatch(1);
-        try (StubHttpServer application = new StubHttpServer(number -> exchange -> {
+        try (StubHttpServer application = new StubHttpServer(_ -> exchange -> {
                     workers.acquire();
                     released.await();
                     workers.release();
@@ -73,7 +73,7 @@ class SharedEndpointTest {
     /** The claim, the lease with its commit, and the completion with its commit. */
     @Test
     void successTakesThreeRoundTripsAndCreatesNoMultiXact(Stack stack) throws Exception {
-        try (StubHttpServer application = new StubHttpServer(number -> StubHttpServer.status(204));
+        try (StubHttpServer application = new StubHttpServer(_ -> StubHttpServer.status(204));
                 ExecutorFixture shop = ExecutorFixture.open(stack)) {
             String topic = shop.createStream();
             int before = CountingSockets.ROUND_TRIPS_OF_WORKERS.get();

@@ -58,7 +58,7 @@ class SharedTransactionTest {
         try (ExecutorFixture fixture = blockedExecutor(stack, Handlers.builder())) {
             List<UUID> healthy = send(fixture, "a", 3);
             List<UUID> failing = send(fixture, "b", 3);
-            scripts.put(failing.get(1), command -> Result.failure("declined"));
+            scripts.put(failing.get(1), _ -> Result.failure("declined"));
             drain(fixture, 6);
 
             assertEffects(fixture, "a", healthy);
@@ -102,7 +102,7 @@ class SharedTransactionTest {
 
     @Test
     void interceptorThatDoesNotOptInKeepsTransactionsApart(Stack stack) throws Exception {
-        CommandInterceptor interceptor = (command, next) -> next.proceed();
+        CommandInterceptor interceptor = (_, next) -> next.proceed();
         try (ExecutorFixture fixture = blockedExecutor(stack, Handlers.builder().add(interceptor))) {
             send(fixture, "a", 5);
             drain(fixture, 5);
@@ -158,7 +158,7 @@ class SharedTransactionTest {
     /** Its only worker is busy until {@link #drain}, so that a backlog forms. */
     private ExecutorFixture blockedExecutor(Stack stack, Handlers.Builder handlers) throws Exception {
         ExecutorFixture fixture = ExecutorFixture.open(stack, ExecutorTestConfigs.executor(1));
-        handlers.add(new SharingHandler()).add(EffectHandlers.handler("block", command -> {
+        handlers.add(new SharingHandler()).add(EffectHandlers.handler("block", _ -> {
             blocking.countDown();
             queued.await();
             return Result.success();
@@ -206,7 +206,7 @@ class SharedTransactionTest {
         public Result handle(CommandContext command) throws Exception {
             EffectHandlers.write(
                     command, Sql.one(command.connection(), "SELECT pg_current_xact_id()", row -> row.getString(1)));
-            return scripts.getOrDefault(command.id(), any -> Result.success()).run(command);
+            return scripts.getOrDefault(command.id(), _ -> Result.success()).run(command);
         }
     }
 }

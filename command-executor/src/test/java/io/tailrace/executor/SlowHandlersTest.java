@@ -32,7 +32,7 @@ class SlowHandlersTest {
                 ExecutorFixture.open(stack, ExecutorTestConfigs.withTimeout(Duration.ofSeconds(100)))) {
             CountDownLatch go = new CountDownLatch(1);
             CommandExecutor first = shop.executor(
-                    EffectHandlers.handler("slow", command -> {
+                    EffectHandlers.handler("slow", _ -> {
                         go.await();
                         return Result.success();
                     }),

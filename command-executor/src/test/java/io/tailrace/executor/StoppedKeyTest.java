@@ -27,8 +27,8 @@ class StoppedKeyTest {
                     Map.of("ledger", OnDeadLetter.HALT_KEY, "no-handler", OnDeadLetter.HALT_KEY)));
 
     private static final CommandHandler[] HANDLERS = {
-        EffectHandlers.handler("ledger", command -> Result.rejected("no")),
-        EffectHandlers.handler("note", command -> Result.rejected("no")),
+        EffectHandlers.handler("ledger", _ -> Result.rejected("no")),
+        EffectHandlers.handler("note", _ -> Result.rejected("no")),
         EffectHandlers.succeeding("ship")
     };
 

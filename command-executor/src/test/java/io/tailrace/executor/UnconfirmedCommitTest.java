@@ -34,7 +34,7 @@ class UnconfirmedCommitTest {
     @ValueSource(strings = {"ship", "reject"})
     void outcomeOfCommandIsReportedOnlyAfterTheStandbyHasIt(String name, Stack stack) throws Exception {
         try (ExecutorFixture shop = ExecutorFixture.open(stack)) {
-            shop.executor(EffectHandlers.succeeding("ship"), EffectHandlers.handler("reject", command -> {
+            shop.executor(EffectHandlers.succeeding("ship"), EffectHandlers.handler("reject", _ -> {
                 throw new CommandRejected("no");
             }));
             UUID id = shop.insert(name, "k");
@@ -60,7 +60,7 @@ class UnconfirmedCommitTest {
     void externalHandlerRunsOnlyWithALeaseThatTheStandbyHas(Stack stack) throws Exception {
         try (ExecutorFixture shop = ExecutorFixture.open(stack)) {
             AtomicInteger calls = new AtomicInteger();
-            shop.executor(ExternalHandler.of("call", Object.class, (payload, command) -> {
+            shop.executor(ExternalHandler.of("call", Object.class, (_, _) -> {
                 calls.incrementAndGet();
                 return Result.success();
             }));
@@ -83,7 +83,7 @@ class UnconfirmedCommitTest {
         try (ExecutorFixture shop = ExecutorFixture.open(stack)) {
             AtomicInteger calls = new AtomicInteger();
             CountDownLatch mayReturn = new CountDownLatch(1);
-            shop.executor(ExternalHandler.of("call", Object.class, (payload, command) -> {
+            shop.executor(ExternalHandler.of("call", Object.class, (_, _) -> {
                 calls.incrementAndGet();
                 mayReturn.await();
                 return Result.success();
@@ -113,8 +113,7 @@ class UnconfirmedCommitTest {
                     shop.config.subscribing(List.of(billing)),
                     new SimpleMeterRegistry(),
                     Handlers.builder()
-                            .add(EventHandler.of(
-                                    "billing", "shop.*", Object.class, (payload, event) -> Result.success()))
+                            .add(EventHandler.of("billing", "shop.*", Object.class, (_, _) -> Result.success()))
                             .build());
             String completed = "SELECT count(*) FROM tailrace.delivery WHERE status = 'COMPLETED' AND attempts = 0";
             shop.sendEvent(topic, UUID.randomUUID(), "shop.bill", "k", Map.of());

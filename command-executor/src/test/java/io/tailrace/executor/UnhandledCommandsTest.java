@@ -215,7 +215,7 @@ class UnhandledCommandsTest {
 
     private static Handlers.Builder withWebhook(String pattern) {
         return Handlers.builder()
-                .addWebhook(pattern, ExternalHandler.of("hook", String.class, (text, command) -> Result.success()));
+                .addWebhook(pattern, ExternalHandler.of("hook", String.class, (_, _) -> Result.success()));
     }
 
     private static CommandHandler handler(String name, Versions versions) {

@@ -30,7 +30,7 @@ class WaitingPayloadsTest {
         Handlers.Builder handlers =
                 Handlers.builder().add(MapUpcaster.of("upcast", 1, json -> json.put("urgent", true)));
         for (String name : List.of("added", "renamed", "fits", "upcast")) {
-            handlers.add(CommandHandler.of(name, Remind.class, (remind, command) -> Result.success()));
+            handlers.add(CommandHandler.of(name, Remind.class, (_, _) -> Result.success()));
         }
         try (Connection connection = stack.connect()) {
             connection.setAutoCommit(false);

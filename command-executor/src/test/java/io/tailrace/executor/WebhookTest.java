@@ -41,7 +41,7 @@ class WebhookTest {
 
     @Test
     void sendsPayloadAndOriginHeaders(Stack stack) throws Exception {
-        try (StubHttpServer dependency = new StubHttpServer(number -> StubHttpServer.status(204));
+        try (StubHttpServer dependency = new StubHttpServer(_ -> StubHttpServer.status(204));
                 ExecutorFixture shop = open(stack, hook(dependency.url(), true))) {
             UUID id = shop.sendDue(NAME, "k");
             assertThat(shop.awaitStatus(id, "COMPLETED")).containsEntry("attempts", "0");
@@ -121,7 +121,7 @@ class WebhookTest {
     /** The request itself may crash the receiver, so it must not be retried forever. */
     @Test
     void missingResponseUsesAttemptFromTheSecondTime(Stack stack) throws Exception {
-        try (StubHttpServer dependency = new StubHttpServer(number -> exchange -> {});
+        try (StubHttpServer dependency = new StubHttpServer(_ -> _ -> {});
                 ExecutorFixture shop = open(stack, hook(dependency.url(), true))) {
             UUID id = shop.sendDue(NAME, "k");
             assertThat(shop.repliesTo(id, 1).get(0))
@@ -198,7 +198,7 @@ class WebhookTest {
     @Test
     void aJobThatFailsIsSentOncePerAttemptAndItsAnswerIsKeptWithoutSecrets(Stack stack) throws Exception {
         byte[] answer = "{\"error\": \"channel web is closed\"}".getBytes(UTF_8);
-        try (StubHttpServer dependency = new StubHttpServer(number -> exchange -> {
+        try (StubHttpServer dependency = new StubHttpServer(_ -> exchange -> {
                     exchange.sendResponseHeaders(500, answer.length);
                     exchange.getResponseBody().write(answer);
                 });
@@ -228,7 +228,7 @@ class WebhookTest {
         lines.start();
         Logger logger = (Logger) LoggerFactory.getLogger("io.tailrace");
         logger.addAppender(lines);
-        try (StubHttpServer dependency = new StubHttpServer(number -> exchange -> {
+        try (StubHttpServer dependency = new StubHttpServer(_ -> exchange -> {
                     exchange.sendResponseHeaders(503, answer.length);
                     exchange.getResponseBody().write(answer);
                 });
@@ -286,7 +286,7 @@ class WebhookTest {
 
     @Test
     void retryAfterIsTheLeastWaitOfAFailure(Stack stack) throws Exception {
-        try (StubHttpServer dependency = new StubHttpServer(number -> exchange -> {
+        try (StubHttpServer dependency = new StubHttpServer(_ -> exchange -> {
                     exchange.getResponseHeaders().set("Retry-After", "3600");
                     exchange.sendResponseHeaders(500, -1);
                 });
@@ -302,7 +302,7 @@ class WebhookTest {
 
     @Test
     void aRequestWithoutAnAnswerIsATimeout(Stack stack) throws Exception {
-        try (StubHttpServer dependency = new StubHttpServer(number -> exchange -> new CountDownLatch(1).await());
+        try (StubHttpServer dependency = new StubHttpServer(_ -> _ -> new CountDownLatch(1).await());
                 ExecutorFixture shop = open(stack, withTimeout(dependency.url(), Duration.ofMillis(200)))) {
             assertThat(shop.repliesTo(shop.sendDue(NAME, "k"), 1).get(0))
                     .containsEntry("tailrace-attempt", "1")
@@ -343,8 +343,8 @@ class WebhookTest {
     @Test
     void aStopKeepsTheRowAndItsKeyUntilTheRequestHasTimedOut(Stack stack) throws Exception {
         Duration hour = Duration.ofHours(1);
-        try (StubHttpServer dependency = new StubHttpServer(number ->
-                        number == 1 ? exchange -> new CountDownLatch(1).await() : StubHttpServer.status(204));
+        try (StubHttpServer dependency = new StubHttpServer(
+                        number -> number == 1 ? _ -> new CountDownLatch(1).await() : StubHttpServer.status(204));
                 ExecutorFixture shop = ExecutorFixture.open(
                         stack,
                         executor(ExecutorTestConfigs.webhook(
@@ -400,7 +400,7 @@ class WebhookTest {
 
     @Test
     void aPrivateAddressLetsItsRowWaitWithoutARequest(Stack stack) throws Exception {
-        try (StubHttpServer dependency = new StubHttpServer(number -> StubHttpServer.status(200));
+        try (StubHttpServer dependency = new StubHttpServer(_ -> StubHttpServer.status(200));
                 ExecutorFixture shop = open(stack, hook(dependency.url(), false))) {
             UUID id = shop.sendDue(NAME, "k");
             assertThat(shop.repliesTo(id, 1).get(0))

@@ -113,7 +113,7 @@ public enum Discovery {
         try {
             return AdminCalls.await(admin.describeConsumerGroups(List.of(group)).all()).values().stream()
                     .anyMatch(each -> !each.members().isEmpty());
-        } catch (GroupIdNotFoundException | GroupAuthorizationException e) {
+        } catch (GroupIdNotFoundException | GroupAuthorizationException _) {
             return false;
         }
     }

@@ -125,7 +125,7 @@ public final class OperatorDatabase {
     public static Optional<UUID> parseUuid(String text) {
         try {
             return Optional.of(UUID.fromString(text));
-        } catch (IllegalArgumentException e) {
+        } catch (IllegalArgumentException _) {
             return Optional.empty();
         }
     }

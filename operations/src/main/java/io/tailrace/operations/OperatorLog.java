@@ -119,10 +119,10 @@ public final class OperatorLog {
             write.get(WRITE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
         } catch (ExecutionException e) {
             warn(line, KafkaErrors.describe(Objects.requireNonNullElse(e.getCause(), e), config.kafka()));
-        } catch (TimeoutException e) {
+        } catch (TimeoutException _) {
             // The writer goes on until the clients time out, if the process lives that long.
             warn(line, "Kafka did not answer in time");
-        } catch (InterruptedException e) {
+        } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
             warn(line, "interrupted");
         }
@@ -159,7 +159,7 @@ public final class OperatorLog {
             int port = Objects.requireNonNullElse(Utils.getPort(server), 0);
             return Arrays.stream(InetAddress.getAllByName(Utils.getHost(server)))
                     .anyMatch(address -> connects(new InetSocketAddress(address, port)));
-        } catch (IOException e) {
+        } catch (IOException _) {
             return false;
         }
     }
@@ -168,7 +168,7 @@ public final class OperatorLog {
         try (Socket socket = new Socket()) {
             socket.connect(address, CONNECT_TIMEOUT_MS);
             return true;
-        } catch (IOException e) {
+        } catch (IOException _) {
             return false;
         }
     }

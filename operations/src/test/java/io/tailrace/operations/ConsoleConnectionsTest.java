@@ -26,7 +26,7 @@ class ConsoleConnectionsTest {
             int second = session(database);
             assertThat(second).isNotEqualTo(first);
 
-            assertThatThrownBy(() -> database.one("dividing", "SELECT 1 / 0", row -> 0))
+            assertThatThrownBy(() -> database.one("dividing", "SELECT 1 / 0", _ -> 0))
                     .isInstanceOf(OperationFailedException.class);
             assertThat(session(database)).isNotEqualTo(second);
             last = database.call("reading", connection -> connection);

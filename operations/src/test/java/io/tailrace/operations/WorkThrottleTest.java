@@ -62,7 +62,7 @@ class WorkThrottleTest {
 
     private List<Duration> pausesFor(Duration work) {
         return IntStream.range(0, (int) work.dividedBy(STEP))
-                .mapToObj(any -> pace.pauseAfter(STEP))
+                .mapToObj(_ -> pace.pauseAfter(STEP))
                 .toList();
     }
 }

@@ -178,7 +178,7 @@ final class RulesKeeper {
             if (loop != null && !next.pending().await(RELOAD_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)) {
                 LOG.info("The changed routes wait until Kafka answers");
             }
-        } catch (InterruptedException e) {
+        } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
         }
     }
@@ -209,7 +209,7 @@ final class RulesKeeper {
         });
         try {
             writer.join(WITHDRAW_TIMEOUT.toMillis());
-        } catch (InterruptedException e) {
+        } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
         }
         writer.interrupt();

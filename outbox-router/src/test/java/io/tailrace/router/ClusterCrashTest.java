@@ -125,7 +125,7 @@ class ClusterCrashTest {
             }
             Map<TopicPartition, OffsetSpec> latest = IntStream.range(0, TestRouters.PARTITIONS)
                     .mapToObj(partition -> new TopicPartition(DESTINATION, partition))
-                    .collect(Collectors.toMap(Function.identity(), partition -> OffsetSpec.latest()));
+                    .collect(Collectors.toMap(Function.identity(), _ -> OffsetSpec.latest()));
             return admin.listOffsets(latest, new ListOffsetsOptions(isolation)).all().get().values().stream()
                     .mapToLong(end -> end.offset())
                     .sum();

@@ -108,7 +108,7 @@ class CommandReplayCrashTest {
             throws ExecutionException, InterruptedException {
         Map<TopicPartition, OffsetSpec> latest = IntStream.range(0, TestRouters.PARTITIONS)
                 .mapToObj(partition -> new TopicPartition(topic, partition))
-                .collect(Collectors.toMap(Function.identity(), partition -> OffsetSpec.latest()));
+                .collect(Collectors.toMap(Function.identity(), _ -> OffsetSpec.latest()));
         return admin.listOffsets(latest, new ListOffsetsOptions(isolation)).all().get().values().stream()
                 .mapToLong(end -> end.offset())
                 .sum();

@@ -78,7 +78,7 @@ class RefusedLoginTest {
 
     @Test
     void wrongPasswordRefusesTheStart(@TempDir Path state) {
-        broker.refuseLogins(any -> false);
+        broker.refuseLogins(_ -> false);
         try (OutboxRouter router = router(login("stranger", "not-it"), state)) {
             assertThatThrownBy(router::start)
                     .isInstanceOf(StartRefused.class)
@@ -88,7 +88,7 @@ class RefusedLoginTest {
 
     @Test
     void callWithShortLimitNamesWrongPassword() {
-        broker.refuseLogins(any -> false);
+        broker.refuseLogins(_ -> false);
         KafkaConfig kafka = ClientSettings.withCallTimeout(login("hasty", "not-it"), Duration.ofSeconds(4));
         try (Admin admin = KafkaClients.admin(kafka)) {
             assertThatThrownBy(() -> AdminCalls.await(admin.listTopics().names()))
@@ -103,11 +103,11 @@ class RefusedLoginTest {
     @Test
     void routerOutlastsLongRefusalOfLoginThatHasWorked(@TempDir Path state) {
         KafkaConfig kafka = login("known", LimitedBroker.PASSWORD);
-        broker.refuseLogins(any -> false);
+        broker.refuseLogins(_ -> false);
         try (Admin admin = KafkaClients.admin(kafka)) {
             AdminCalls.await(admin.describeCluster().nodes());
         }
-        broker.refuseLogins(any -> true);
+        broker.refuseLogins(_ -> true);
 
         try (OutboxRouter router = router(kafka, state)) {
             router.start();

@@ -134,7 +134,7 @@ class RewoundGroupTest {
         route("second");
 
         // Kafka's tools commit no metadata.
-        reset.replaceAll((partition, offset) -> new OffsetAndMetadata(offset.offset()));
+        reset.replaceAll((_, offset) -> new OffsetAndMetadata(offset.offset()));
         commit(reset);
 
         assertThat(route("third")).containsExactly("first", "second", "second", "third");

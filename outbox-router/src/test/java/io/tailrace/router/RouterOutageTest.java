@@ -182,7 +182,7 @@ class RouterOutageTest {
     }
 
     private List<CommitHistory.Row> expected(String topic) {
-        return expected.computeIfAbsent(topic, any -> new ArrayList<>());
+        return expected.computeIfAbsent(topic, _ -> new ArrayList<>());
     }
 
     private void awaitAll() {

@@ -62,7 +62,7 @@ public final class ChangeMapper {
 
     /** Creates a mapper for a database without moved tables and secrets. */
     public ChangeMapper(CaptureSettings settings) {
-        this(settings, id -> Optional.empty(), new SecretLabeler(RedactConfig.NONE, List.of()));
+        this(settings, _ -> Optional.empty(), new SecretLabeler(RedactConfig.NONE, List.of()));
     }
 
     /** Creates a mapper for changes that the engine makes itself, whose messages have no signature. */

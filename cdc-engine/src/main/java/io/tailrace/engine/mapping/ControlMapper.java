@@ -44,7 +44,7 @@ record ControlMapper(CaptureSettings settings, CaptureWarnings warnings, Message
         JsonNode json;
         try {
             json = readScalarFields(content);
-        } catch (IOException e) {
+        } catch (IOException _) {
             if (signatures.admits(ChangeMapper.CONTROL_PREFIX, content, location)) {
                 warnings.warnInvalidControl("the content is not JSON");
             }

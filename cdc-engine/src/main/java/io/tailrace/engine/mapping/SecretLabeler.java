@@ -63,7 +63,7 @@ public final class SecretLabeler {
     private static JsonNode parse(byte[] content) {
         try {
             return content.length <= MAX_MESSAGE_BYTES ? JSON.readTree(content) : JSON.missingNode();
-        } catch (IOException e) {
+        } catch (IOException _) {
             return JSON.missingNode();
         }
     }

@@ -131,7 +131,7 @@ final class TableRowMapper {
                     ? roundedUp(instant)
                     : parseMillis(Objects.toString(runAt, "-infinity"));
             add(headers, HeaderName.NOT_BEFORE, Bytes.utf8(Long.toString(Math.max(0, millis))));
-        } catch (DateTimeException e) {
+        } catch (DateTimeException _) {
             validation.addError("run_at '" + runAt + "' is not a valid timestamp");
         }
     }

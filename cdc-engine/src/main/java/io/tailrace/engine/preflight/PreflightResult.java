@@ -65,7 +65,7 @@ public record PreflightResult(
         return lastPosition
                 .filter(last -> last.timeline() != facts.timeline())
                 .map(
-                        last ->
+                        _ ->
                                 "the database was promoted or restored. Unless a synchronous standby took over, it may have lost"
                                         + " the last commits of handlers. Have those rows handled again: tailrace reconcile --since TIME");
     }

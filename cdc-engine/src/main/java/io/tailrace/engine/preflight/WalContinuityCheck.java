@@ -113,7 +113,7 @@ record WalContinuityCheck(String slotName) {
     static WalPosition rewindLostHeartbeats(SourceState facts, WalPosition last) {
         long lastRowsLsn = last.rowsLsn();
         return timelineEnd(last.timeline(), facts)
-                .filter(end -> last.timeline() != facts.timeline() && lastRowsLsn != WalPosition.UNKNOWN_LSN)
+                .filter(_ -> last.timeline() != facts.timeline() && lastRowsLsn != WalPosition.UNKNOWN_LSN)
                 .filter(end -> isBeyond(last, end) && Lsn.compare(lastRowsLsn, end) <= 0)
                 .map(last::atCommit)
                 .orElse(last);

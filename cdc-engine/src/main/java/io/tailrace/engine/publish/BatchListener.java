@@ -7,7 +7,7 @@ package io.tailrace.engine.publish;
 @FunctionalInterface
 public interface BatchListener {
 
-    BatchListener NONE = (step, records) -> {};
+    BatchListener NONE = (_, _) -> {};
 
     /** The steps of publishing a batch, in order. A crash at each leaves a different state. */
     enum PublishStep {

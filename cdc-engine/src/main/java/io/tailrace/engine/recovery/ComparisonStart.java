@@ -82,7 +82,7 @@ final class ComparisonStart {
                         .orElse(Instant.EPOCH);
         return assessment
                 .lastPosition()
-                .filter(any -> isSlotLost || assessment.isResumable())
+                .filter(_ -> isSlotLost || assessment.isResumable())
                 .map(last -> Instant.ofEpochMilli(last.history().readUpToMs()))
                 .map(readUpTo -> readUpTo.isBefore(keptSince) ? readUpTo : keptSince);
     }

@@ -285,8 +285,8 @@ public final class GapRecovery {
         ScrubbedEvents withheld = ScrubbedEvents.withhold(
                 comparison.missing(),
                 config.redact().with(source.storedSecrets()).erased(),
-                new ComparisonStart(config, assessment, scanner, warning -> {}).lastLostRecord(clock.instant()),
-                Optional.of(backlog).filter(any -> isSlotReadable),
+                new ComparisonStart(config, assessment, scanner, _ -> {}).lastLostRecord(clock.instant()),
+                Optional.of(backlog).filter(_ -> isSlotReadable),
                 request.dryRun());
         withheld.note(preflight.tables()).ifPresent(warnings::add);
         long ambiguous = comparison.countMissingWithPublishedId();

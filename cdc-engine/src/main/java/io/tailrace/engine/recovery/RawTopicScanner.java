@@ -84,13 +84,13 @@ final class RawTopicScanner {
 
     /** Empty if the source has no event in the raw topic. */
     Optional<Integer> lowestEventEpoch() {
-        return Optional.of(lowestEventEpoch).filter(any -> count(RecordKind.EVENT) > 0);
+        return Optional.of(lowestEventEpoch).filter(_ -> count(RecordKind.EVENT) > 0);
     }
 
     /** When the source's oldest retained event was published. */
     Optional<Instant> firstEventTime() {
         return Optional.of(firstEventMs)
-                .filter(any -> count(RecordKind.EVENT) > 0)
+                .filter(_ -> count(RecordKind.EVENT) > 0)
                 .map(Instant::ofEpochMilli);
     }
 
@@ -113,7 +113,7 @@ final class RawTopicScanner {
 
     private void scan(String topic) throws SQLException {
         try {
-            new CompactedTopicReader(config.kafka(), topic).scan(partition -> true, READ_TIMEOUT, this::process);
+            new CompactedTopicReader(config.kafka(), topic).scan(_ -> true, READ_TIMEOUT, this::process);
         } catch (IllegalStateException e) {
             if (e.getCause() instanceof SQLException sqlError) {
                 throw sqlError;
@@ -155,7 +155,7 @@ final class RawTopicScanner {
             if (comparison != null) {
                 comparison.add(published);
             }
-        } catch (IllegalArgumentException | DateTimeException | ArithmeticException e) {
+        } catch (IllegalArgumentException | DateTimeException | ArithmeticException _) {
             progress.accept("skipped a record that the engine did not write: %s-%d@%d"
                     .formatted(record.topic(), record.partition(), record.offset()));
         } catch (SQLException failed) {

@@ -56,9 +56,8 @@ public final class SlotMonitor implements AutoCloseable {
     private final MovedTableWatch movedTables;
 
     private volatile Optional<SlotStats> stats = Optional.empty();
-    private volatile BiConsumer<Optional<Publication>, List<CapturedTable>> publicationListener =
-            (publication, tables) -> {};
-    private volatile Consumer<Boolean> standbyListener = included -> {};
+    private volatile BiConsumer<Optional<Publication>, List<CapturedTable>> publicationListener = (_, _) -> {};
+    private volatile Consumer<Boolean> standbyListener = _ -> {};
 
     // Used only by the polling thread, and by close().
     private volatile @Nullable Connection connection;

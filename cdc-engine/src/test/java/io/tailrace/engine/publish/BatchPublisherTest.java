@@ -214,7 +214,7 @@ class BatchPublisherTest {
                     cursor,
                     producer,
                     new CaptureProgress(Clock.fixed(NOW, ZoneOffset.UTC), Optional::empty),
-                    batch -> {},
+                    _ -> {},
                     this::onStep,
                     nanos::get);
         }

@@ -173,7 +173,7 @@ final class Demo {
             ObservedResults results =
                     count(stack, database, waited, allDeadLetters(deadLetters).size());
             reportProgress("It checks each row again, as tailrace verify does.");
-            VerifyReport verified = new Verifier(stack.config(), clock, line -> {})
+            VerifyReport verified = new Verifier(stack.config(), clock, _ -> {})
                     .run(VerifyRequest.since(
                             Instant.ofEpochMilli(startedMs),
                             stack.repairedConfig().router().routes()));
@@ -343,7 +343,7 @@ final class Demo {
             lines.addAll(database.describeUnfinishedCommands(MAX_REPORTED_ROWS));
             TailraceConfig config = stack.config();
             Readings readings = new DirectReadings(
-                    config, new StatusCollector(config, clock).collect(), source -> List.of(), Optional.empty(), clock);
+                    config, new StatusCollector(config, clock).collect(), _ -> List.of(), Optional.empty(), clock);
             StatusVerdict verdict = StatusVerdict.of(config, readings, clock.instant());
             Stream.concat(Stream.of(verdict.headline()), verdict.others().stream())
                     .filter(concern -> concern.kind() != Concern.Kind.NONE)

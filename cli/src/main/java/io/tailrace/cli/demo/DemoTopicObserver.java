@@ -109,7 +109,7 @@ final class DemoTopicObserver implements AutoCloseable {
         try {
             JsonNode payload = JSON.readTree(value);
             return payload.path("n").asInt();
-        } catch (IOException e) {
+        } catch (IOException _) {
             return 0;
         }
     }

@@ -137,7 +137,7 @@ public final class DevConfig {
     static int freePort(int preferred) {
         try (ServerSocket socket = new ServerSocket(preferred, 1, InetAddress.getLoopbackAddress())) {
             return socket.getLocalPort();
-        } catch (IOException e) {
+        } catch (IOException _) {
             return LocalPorts.findFree();
         }
     }
@@ -148,7 +148,7 @@ public final class DevConfig {
         if (!databaseExists(postgres, database)) {
             try {
                 postgres.createDatabase(database);
-            } catch (IllegalArgumentException e) {
+            } catch (IllegalArgumentException _) {
                 throw new InvalidConfigException(
                         "source.database: dev can only create a database whose name has up to 63 letters, digits and _; choose such a name");
             }

@@ -43,7 +43,7 @@ public final class LocalServers implements AutoCloseable {
                 .port(config.source().port())
                 .stopOnExit(false);
         broker.dataDirectory(data.resolve("kafka")).port(DevConfig.kafkaPort(config));
-        return start(postgres::start, broker, started -> config, shutdown);
+        return start(postgres::start, broker, _ -> config, shutdown);
     }
 
     /**

@@ -88,7 +88,7 @@ public final class GracefulShutdown implements AutoCloseable {
         finished.countDown();
         try {
             Runtime.getRuntime().removeShutdownHook(hook);
-        } catch (IllegalStateException e) {
+        } catch (IllegalStateException _) {
             // The JVM is shutting down, and the hook is already running.
             return;
         }
@@ -106,7 +106,7 @@ public final class GracefulShutdown implements AutoCloseable {
                 Runtime.getRuntime().halt(ExitCodes.FAILED);
             }
             Runtime.getRuntime().halt(EXIT_CODE.get(EXIT_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS));
-        } catch (ExecutionException | TimeoutException e) {
+        } catch (ExecutionException | TimeoutException _) {
             // The main thread is still printing. The JVM exits with the signal's code.
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();

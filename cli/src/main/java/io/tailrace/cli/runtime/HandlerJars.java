@@ -201,7 +201,7 @@ public record HandlerJars(Handlers handlers, List<String> warnings) {
                 for (Class<?> type = loader.loadClass(name); type != null; type = type.getSuperclass()) {
                     all.add(type.getName());
                 }
-            } catch (ClassNotFoundException | LinkageError e) {
+            } catch (ClassNotFoundException | LinkageError _) {
                 LOG.debug("A comment in a service file names no class: {}", name);
             }
         }

@@ -103,7 +103,7 @@ final class ProcessTracing implements AutoCloseable {
             return AutoConfiguredOpenTelemetrySdk.builder()
                     .addPropertiesCustomizer(Sdk::withoutEmpty)
                     .addPropertiesCustomizer(Sdk::overrides)
-                    .addResourceCustomizer((resource, given) -> named(resource))
+                    .addResourceCustomizer((resource, _) -> named(resource))
                     .disableShutdownHook()
                     .build()
                     .getOpenTelemetrySdk();

@@ -58,7 +58,7 @@ final class ReloadSignal {
     private static boolean hasTerminal() {
         try (InputStream terminal = Files.newInputStream(Path.of("/dev/tty"))) {
             return true;
-        } catch (IOException e) {
+        } catch (IOException _) {
             return false;
         }
     }

@@ -92,7 +92,7 @@ record StateMove(Admin admin, TailraceConfig config, int to) {
         mover.read(range, record -> {
             Bytes key = Bytes.of(record.key());
             if (current.size() <= MAX_KEYS && Math.floorMod(key.hashCode(), slices) == slice) {
-                current.compute(key, (any, before) -> record.value() == null ? null : record.offset());
+                current.compute(key, (_, _) -> record.value() == null ? null : record.offset());
             }
         });
         if (current.size() > MAX_KEYS) {

@@ -42,7 +42,7 @@ public final class TimeWindowOptions {
         try {
             return TimeWindow.parse(
                     Optional.ofNullable(since), Optional.ofNullable(until), now, ZoneId.systemDefault());
-        } catch (IllegalArgumentException e) {
+        } catch (IllegalArgumentException _) {
             throw new UsageError("--since (%s) must be before --until (%s)".formatted(since, until));
         }
     }

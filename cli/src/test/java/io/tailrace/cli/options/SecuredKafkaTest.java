@@ -176,7 +176,7 @@ public class SecuredKafkaTest {
                     .all());
             await().atMost(TIMEOUT)
                     .ignoreExceptions()
-                    .until(() -> AdminCalls.await(producer.send(record, (written, failed) -> {}))
+                    .until(() -> AdminCalls.await(producer.send(record, (_, _) -> {}))
                             .hasOffset());
         } finally {
             producer.close(Duration.ZERO);

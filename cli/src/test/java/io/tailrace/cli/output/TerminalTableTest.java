@@ -97,9 +97,9 @@ class TerminalTableTest {
             output.printTable(
                     rows,
                     new Table<Row>()
-                            .whole("id", row -> ID)
+                            .whole("id", _ -> ID)
                             .name("key", Row::key)
-                            .whole("failed", row -> FAILED)
+                            .whole("failed", _ -> FAILED)
                             .optional()
                             .note("error", Row::error));
             output.printSummary("The summary.");

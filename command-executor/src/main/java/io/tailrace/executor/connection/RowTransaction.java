@@ -171,7 +171,7 @@ public final class RowTransaction implements AutoCloseable {
             return error.getSQLState() == null && !isClosed && connection.isClosed()
                     ? new SQLException(error.getMessage(), "08003", error)
                     : error;
-        } catch (SQLException ignored) {
+        } catch (SQLException _) {
             return error;
         }
     }
@@ -198,7 +198,7 @@ public final class RowTransaction implements AutoCloseable {
         if (error instanceof SQLException sql) {
             return sql;
         }
-        return HandlerErrorKind.findSqlCause(error, any -> true)
+        return HandlerErrorKind.findSqlCause(error, _ -> true)
                 .map(cause -> new SQLException(cause.getMessage(), cause.getSQLState(), error))
                 .orElseGet(() -> new SQLException(error.getMessage(), error));
     }

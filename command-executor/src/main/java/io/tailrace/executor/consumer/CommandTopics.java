@@ -53,7 +53,7 @@ public final class CommandTopics {
                         first -> AdminCalls.await(
                                 admin.alterConsumerGroupOffsets(group, first).all()))
                 .ensure(topics, OffsetSpec.earliest());
-        return new ConsumerSpec(group, () -> topics, decoder, topicIdHashes, clientIdSuffix, any -> Long.MAX_VALUE);
+        return new ConsumerSpec(group, () -> topics, decoder, topicIdHashes, clientIdSuffix, _ -> Long.MAX_VALUE);
     }
 
     /** Returns the pause before the next {@link #refresh}. */

@@ -29,7 +29,7 @@ public interface DueRecordDecoder {
     static UUID id(Headers headers) throws MalformedRecordException {
         try {
             return UUID.fromString(headers.text(HeaderName.CE_ID).orElse(""));
-        } catch (IllegalArgumentException e) {
+        } catch (IllegalArgumentException _) {
             throw new MalformedRecordException("header ce_id is missing or not a UUID");
         }
     }

@@ -263,7 +263,7 @@ public final class ExecutorConsumer implements AutoCloseable {
         settings.put(ConsumerConfig.MAX_POLL_RECORDS_CONFIG, MAX_POLL_RECORDS);
         settings.putIfAbsent(ConsumerConfig.MAX_PARTITION_FETCH_BYTES_CONFIG, MAX_PARTITION_FETCH_BYTES);
         settings.putIfAbsent(ConsumerConfig.METADATA_MAX_AGE_CONFIG, METADATA_MAX_AGE_MILLIS);
-        settings.compute(ConsumerConfig.CLIENT_ID_CONFIG, (key, configured) -> spec.newClientId(configured));
+        settings.compute(ConsumerConfig.CLIENT_ID_CONFIG, (_, configured) -> spec.newClientId(configured));
         return settings;
     }
 

@@ -33,7 +33,7 @@ public final class PartitionBarriers {
             return false;
         }
         Map<TopicPartition, Long> barrier =
-                barriers.computeIfAbsent(added, any -> endOffsets.apply(lowerPartitions(added)));
+                barriers.computeIfAbsent(added, _ -> endOffsets.apply(lowerPartitions(added)));
         Map<TopicPartition, OffsetAndMetadata> reached = committed.apply(barrier.keySet());
         return barrier.entrySet().stream().allMatch(lower -> {
             OffsetAndMetadata offset = reached.get(lower.getKey());

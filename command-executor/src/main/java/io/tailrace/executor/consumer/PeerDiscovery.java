@@ -176,7 +176,7 @@ public final class PeerDiscovery {
             for (MemberDescription member : group.members()) {
                 Matcher matcher = DIGEST_PATTERN.matcher(member.clientId());
                 if (matcher.find() && !matcher.group(1).equals(NO_HANDLERS)) {
-                    sets.computeIfAbsent(matcher.group(1), digest -> new ArrayList<>())
+                    sets.computeIfAbsent(matcher.group(1), _ -> new ArrayList<>())
                             .addAll(member.assignment().topicPartitions());
                 }
             }

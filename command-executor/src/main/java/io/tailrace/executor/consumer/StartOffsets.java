@@ -104,7 +104,7 @@ final class StartOffsets {
                 "Kafka's retention deleted unread offsets {}; reading continues after them. They held"
                         + " only transaction markers, unless this executor lagged by the whole retention time",
                 positions);
-        positions.replaceAll((partition, marker) -> marker + 1);
+        positions.replaceAll((_, marker) -> marker + 1);
         positions.forEach(consumer::seek);
         return positions;
     }

@@ -71,7 +71,7 @@ public record SubscriptionOffsets(
         Map<String, String> current = startNewPartitions(topics, stored);
         try {
             initializer().ensureOffsets(topics, first);
-        } catch (StartRefused e) {
+        } catch (StartRefused _) {
             // A topic may have changed between the two steps.
             current = startNewPartitions(topics, stored);
             initializer().ensureOffsets(topics, first);

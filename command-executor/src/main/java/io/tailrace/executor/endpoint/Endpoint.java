@@ -209,7 +209,7 @@ public final class Endpoint {
     }
 
     private RequestDurations paceOf(String channel, String name) {
-        return paces.get(new Name(channel, name), any -> new RequestDurations());
+        return paces.get(new Name(channel, name), _ -> new RequestDurations());
     }
 
     /** Returns how many requests this executor has sent, for any webhook. */

@@ -30,6 +30,6 @@ public final class Endpoints {
         String scheme = url.getScheme().toLowerCase(Locale.ROOT);
         int port = url.getPort() >= 0 ? url.getPort() : scheme.equals("https") ? 443 : 80;
         String origin = "%s://%s:%s".formatted(scheme, url.getHost().toLowerCase(Locale.ROOT), port);
-        return byOrigin.computeIfAbsent(origin, any -> new Endpoint(origin, nanoTime));
+        return byOrigin.computeIfAbsent(origin, _ -> new Endpoint(origin, nanoTime));
     }
 }

@@ -76,7 +76,7 @@ public final class EventHandlers {
 
     /** Finds the handler with the most specific pattern that matches the name and version. */
     public Optional<EventHandler> find(String subscription, String eventName, int version) {
-        return found.get(new Lookup(subscription, eventName, version), any -> match(subscription, eventName, version));
+        return found.get(new Lookup(subscription, eventName, version), _ -> match(subscription, eventName, version));
     }
 
     private Optional<EventHandler> match(String subscription, String eventName, int version) {
@@ -92,7 +92,7 @@ public final class EventHandlers {
 
     /** Returns whether at least one version of the event has a handler. */
     public boolean handles(String subscription, String eventName) {
-        return handled.get(new Lookup(subscription, eventName, 0), any -> matchesAny(subscription, eventName));
+        return handled.get(new Lookup(subscription, eventName, 0), _ -> matchesAny(subscription, eventName));
     }
 
     private boolean matchesAny(String subscription, String eventName) {

@@ -82,7 +82,7 @@ public final class Handlers {
         }
         return RowName.command(commandName)
                 .name()
-                .flatMap(name -> found.get(commandName, any -> findByVersionOrPattern(name)));
+                .flatMap(name -> found.get(commandName, _ -> findByVersionOrPattern(name)));
     }
 
     /** A version that its name's handlers lack waits for their next deployment, instead of going to a pattern. */
@@ -381,7 +381,7 @@ public final class Handlers {
         /** Adds the handlers, interceptors, upcasters and the {@link PayloadCodec} that {@link ServiceLoader} finds with a class loader. */
         public Builder addDiscovered(ClassLoader loader) {
             Discovery.addTo(this, loader);
-            Discovery.codec(loader).filter(found -> codec == null).ifPresent(this::payloadCodec);
+            Discovery.codec(loader).filter(_ -> codec == null).ifPresent(this::payloadCodec);
             return this;
         }
 
@@ -407,7 +407,7 @@ public final class Handlers {
                         "%s declares versions() and the versioned name '%s'; remove the version from the name"
                                 .formatted(classOf(handler), name.text()));
             }
-            List<Ranged> registered = byBaseName.computeIfAbsent(name.text(), any -> new ArrayList<>());
+            List<Ranged> registered = byBaseName.computeIfAbsent(name.text(), _ -> new ArrayList<>());
             for (Ranged other : registered) {
                 if (other.versions().overlaps(versions)) {
                     throw duplicateHandler(other.handler(), handler, name.text());

@@ -68,14 +68,14 @@ public final class SeparateTransactions {
         Class<?> written = methods.stream()
                 .<Class<?>>map(Method::getDeclaringClass)
                 .filter(type -> !type.isInterface())
-                .reduce((earlier, later) -> later)
+                .reduce((_, later) -> later)
                 .orElse(owner);
         // The nearest annotation decides.
         return Stream.<AnnotatedElement>concat(methods.stream(), classes.stream())
                 .flatMap(SeparateTransactions::transactionalOn)
                 .findFirst()
                 .filter(SeparateTransactions::beginsWritingTransaction)
-                .map(any -> written.getName() + "." + name);
+                .map(_ -> written.getName() + "." + name);
     }
 
     private static Stream<Class<?>> typesOf(Class<?> type) {

@@ -104,7 +104,7 @@ final class EarlierRecords {
     }
 
     void addRow(OutboxRow row) {
-        outbox.computeIfAbsent(row.id(), id -> new ArrayList<>()).add(row);
+        outbox.computeIfAbsent(row.id(), _ -> new ArrayList<>()).add(row);
     }
 
     void add(Decision decision) {

@@ -168,7 +168,7 @@ public final class InboundDecoder {
                 .findFirst();
         Optional<String> topic = rule.flatMap(RoutesConfig.Rule::topic)
                 .or(() -> Optional.of(config.topicNames().defaultDestination("{context}"))
-                        .filter(any -> current.byDefault() == RoutesConfig.Default.CONTEXT));
+                        .filter(_ -> current.byDefault() == RoutesConfig.Default.CONTEXT));
         return Stream.concat(topic.stream(), rule.flatMap(RoutesConfig.Rule::legacyTopic).stream())
                 .anyMatch(template ->
                         new TopicTemplate(template).expand(name, version).equals(record.topic()));
@@ -341,7 +341,7 @@ public final class InboundDecoder {
             return name.version(OptionalInt.of(version))
                     .orElseThrow(
                             () -> new UnreadableRecord("ce_eventversion is negative, or contradicts the event name"));
-        } catch (NumberFormatException e) {
+        } catch (NumberFormatException _) {
             throw new UnreadableRecord("ce_eventversion is not a whole number");
         }
     }

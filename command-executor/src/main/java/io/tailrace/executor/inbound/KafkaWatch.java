@@ -129,7 +129,7 @@ final class KafkaWatch implements AutoCloseable {
         admin.describeTopics(topics).topicNameValues().forEach((name, future) -> {
             try {
                 found.put(name, Topic.of(AdminCalls.await(future)));
-            } catch (UnknownTopicOrPartitionException e) {
+            } catch (UnknownTopicOrPartitionException _) {
                 missing.add(name);
                 problems.put(name, "the topic does not exist; check its name, or let its sender create it");
             } catch (KafkaException e) {

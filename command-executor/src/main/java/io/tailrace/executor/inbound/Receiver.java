@@ -110,7 +110,7 @@ public final class Receiver implements AutoCloseable {
                     ::decode;
         }
         // Stored as they are, such values could never be replayed as JSON.
-        return (framed, label, from) -> {
+        return (_, _, _) -> {
             throw new RegistryUnavailableException("set contracts.registry.url to the sender's registry, and restart");
         };
     }

@@ -42,7 +42,7 @@ final class SenderHeaders {
         }
         // The quotes in a Tailrace sender's headers are its application's.
         if (written.form() != Envelope.Form.TAILRACE) {
-            quoted(headers).forEach(name -> headers.computeIfPresent(name, (any, text) -> unquoted(text)));
+            quoted(headers).forEach(name -> headers.computeIfPresent(name, (_, text) -> unquoted(text)));
         }
         if (headers.containsKey(HTTP_PREFIX + "id") && written.get(HeaderName.CE_ID) == null) {
             new LinkedHashMap<>(headers).forEach((name, text) -> {

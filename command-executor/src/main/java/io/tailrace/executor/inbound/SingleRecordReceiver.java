@@ -36,7 +36,7 @@ public final class SingleRecordReceiver {
                 inboundOf(record.topic(), config),
                 config,
                 () -> routes,
-                (value, label, from) -> JsonSlice.parse(value) == null
+                (value, label, _) -> JsonSlice.parse(value) == null
                         ? Decoded.unreadable("a test asks no registry, so give the value as JSON")
                         : Decoded.of(value, label));
         BatchWriter writer = new BatchWriter(

@@ -132,7 +132,7 @@ final class TopicGates {
                     }
                 }
                 if (!reason.equals(Optional.ofNullable(position.waiting()))) {
-                    outdated.computeIfAbsent(reason, any -> new ArrayList<>()).add(position);
+                    outdated.computeIfAbsent(reason, _ -> new ArrayList<>()).add(position);
                 }
             }
             for (Map.Entry<Optional<String>, List<Position>> each : outdated.entrySet()) {

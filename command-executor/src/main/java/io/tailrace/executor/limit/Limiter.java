@@ -122,7 +122,7 @@ final class Limiter {
                 TimeUnit.NANOSECONDS.timedWait(this, end - now);
                 now = checkTerm();
             }
-        } catch (InterruptedException e) {
+        } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
         }
     }
@@ -272,7 +272,7 @@ final class Limiter {
     /** Returns the asks that give everything back, once the workers have stopped. They may need several syncs. */
     synchronized List<Ask> lastAsks() {
         long now = checkTerm();
-        dropWaiters(any -> true, now);
+        dropWaiters(_ -> true, now);
         buckets.values().forEach(Bucket::giveUpSpares);
         return buckets.values().stream().map(bucket -> bucket.ask(now)).toList();
     }
@@ -328,6 +328,6 @@ final class Limiter {
     }
 
     private Bucket bucket(BucketId id, long now) {
-        return buckets.computeIfAbsent(id.text(), text -> new Bucket(id, now));
+        return buckets.computeIfAbsent(id.text(), _ -> new Bucket(id, now));
     }
 }

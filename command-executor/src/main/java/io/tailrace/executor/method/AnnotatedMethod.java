@@ -38,7 +38,7 @@ public record AnnotatedMethod(Class<?> owner, Method method, Annotation annotati
                     .map(type -> arguments.getOrDefault(type, type))
                     .toList();
             String signature = method.getName() + parameters;
-            Method implementation = implementations.computeIfAbsent(signature, any -> method);
+            Method implementation = implementations.computeIfAbsent(signature, _ -> method);
             List<AnnotatedMethod> entries = annotations(method).stream()
                     .map(annotation -> new AnnotatedMethod(owner, implementation, annotation, parameters))
                     .toList();

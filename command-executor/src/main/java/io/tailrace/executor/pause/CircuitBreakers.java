@@ -124,6 +124,6 @@ final class CircuitBreakers {
     }
 
     private CircuitBreaker breaker(String scope, long now) {
-        return breakers.computeIfAbsent(scope, any -> new CircuitBreaker(now));
+        return breakers.computeIfAbsent(scope, _ -> new CircuitBreaker(now));
     }
 }

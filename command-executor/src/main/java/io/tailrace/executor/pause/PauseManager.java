@@ -117,7 +117,7 @@ public final class PauseManager implements AutoCloseable {
             names = updateCache(table.readAll(connection));
         }
         Optional<CommandHandler> enabled =
-                handler.filter(any -> config.switchedOffReason(name).isEmpty());
+                handler.filter(_ -> config.switchedOffReason(name).isEmpty());
         Row row = Row.of(claim);
         List<String> open = new ArrayList<>();
         if (table.isPaused(names, name, row.tenant())) {
@@ -186,7 +186,7 @@ public final class PauseManager implements AutoCloseable {
         timer.shutdown();
         try {
             timer.awaitTermination(1, TimeUnit.SECONDS);
-        } catch (InterruptedException e) {
+        } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
         }
         timer.shutdownNow();

@@ -58,7 +58,7 @@ final class DroppedFields {
             search.compare(payload, read, stored);
             return Optional.ofNullable(search.dropped)
                     .map(field -> field.getDeclaringClass().getName() + "." + field.getName());
-        } catch (IOException | IllegalAccessException | RuntimeException e) {
+        } catch (IOException | IllegalAccessException | RuntimeException _) {
             // A codec need not be able to write, and then nothing is known.
             return Optional.empty();
         }

@@ -96,7 +96,7 @@ public final class Payloads {
             if (stored && mismatch.line() > 0) {
                 problem += " at line %d, column %d".formatted(mismatch.line(), mismatch.column());
             }
-        } catch (Throwable e) {
+        } catch (Throwable _) {
             problem = codec.getClass().getName() + " did not describe its failure";
         }
         return new PayloadUnreadable(

@@ -18,7 +18,7 @@ final class UnreadFields {
     private UnreadFields(byte[] json, Object read, PayloadCodec codec) {
         try {
             compare(Payloads.JSON.readTree(json), Payloads.JSON.readTree(codec.write(read)), List.of());
-        } catch (IOException | RuntimeException e) {
+        } catch (IOException | RuntimeException _) {
             // A codec need not be able to write, and then nothing is known.
         }
     }

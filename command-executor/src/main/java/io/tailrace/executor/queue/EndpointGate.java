@@ -28,7 +28,7 @@ final class EndpointGate {
     }
 
     static EndpointGate withoutEndpoints() {
-        return new EndpointGate(new Sender("", () -> {}), name -> Optional.empty());
+        return new EndpointGate(new Sender("", () -> {}), _ -> Optional.empty());
     }
 
     Room room(String name) {

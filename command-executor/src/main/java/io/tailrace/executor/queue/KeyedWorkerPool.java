@@ -57,7 +57,7 @@ public final class KeyedWorkerPool implements AutoCloseable {
 
     private final Map<Scope, Future<?>> suspensions = new HashMap<>();
     private @Nullable Function<KeyQueue, Duration> processor;
-    private Consumer<List<RowTask>> onDropped = tasks -> {};
+    private Consumer<List<RowTask>> onDropped = _ -> {};
     private boolean isRecheckDue;
     private boolean paused;
     private boolean stopped;

@@ -59,7 +59,7 @@ final class QueuedRows {
         Row row = new Row(resized.queueKey(), resized.flow(), resized.heapBytes(), before.isBorrowed());
         byOffset.put(resized.offset(), row);
         long change = row.bytes() - before.bytes();
-        usageByKey.computeIfPresent(row.key(), (key, usage) -> usage.plus(0, change));
+        usageByKey.computeIfPresent(row.key(), (_, usage) -> usage.plus(0, change));
         count(row, change);
     }
 
@@ -68,7 +68,7 @@ final class QueuedRows {
         if (row != null) {
             count(row, -row.bytes());
             usageByKey.computeIfPresent(
-                    row.key(), (key, usage) -> usage.rows() == 1 ? null : usage.plus(-1, -row.bytes()));
+                    row.key(), (_, usage) -> usage.rows() == 1 ? null : usage.plus(-1, -row.bytes()));
         }
     }
 

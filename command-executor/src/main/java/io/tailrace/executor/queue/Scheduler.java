@@ -73,9 +73,9 @@ final class Scheduler {
         if (holdEnd.isPresent() && now - holdEnd.getAsLong() >= 0) {
             hold(Set.of(), now);
         }
-        Turn turn = transactional.next(now, any -> Room.ANY, line -> isolation.mayStart(line, now));
+        Turn turn = transactional.next(now, _ -> Room.ANY, line -> isolation.mayStart(line, now));
         if (turn == null) {
-            turn = external.next(now, gate::room, any -> true);
+            turn = external.next(now, gate::room, _ -> true);
             if (turn != null) {
                 gate.onStarted(turn);
             }
@@ -134,8 +134,8 @@ final class Scheduler {
     }
 
     void remove(Predicate<KeyQueue> isRemoved) {
-        transactional.remove(any -> true, isRemoved);
-        external.remove(any -> true, isRemoved);
+        transactional.remove(_ -> true, isRemoved);
+        external.remove(_ -> true, isRemoved);
     }
 
     /** See {@link KeyedWorkerPool#allowOne}. */

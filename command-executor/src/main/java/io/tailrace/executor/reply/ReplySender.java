@@ -196,7 +196,7 @@ public final class ReplySender implements AutoCloseable {
             while (pending > 0 && !deadline.isExpired()) {
                 TimeUnit.NANOSECONDS.timedWait(this, deadline.remainingNanos());
             }
-        } catch (InterruptedException e) {
+        } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
         }
     }
@@ -221,7 +221,7 @@ public final class ReplySender implements AutoCloseable {
             return;
         }
         try {
-            var _ = producer().send(record, (written, failure) -> onAnswer(task, reply, failure, onAcknowledged));
+            var _ = producer().send(record, (_, failure) -> onAnswer(task, reply, failure, onAcknowledged));
         } catch (KafkaException | IllegalStateException failure) {
             onAnswer(task, reply, failure, onAcknowledged);
         }

@@ -75,7 +75,7 @@ public record ChannelHandlers(
     String nameToPause(String eventName, int version) {
         return RowName.event(eventName)
                 .name()
-                .filter(name -> hasHandler(eventName))
+                .filter(_ -> hasHandler(eventName))
                 .flatMap(name ->
                         RowName.event(name.unversioned() + ".v" + version).name())
                 .map(RowName::text)

@@ -139,7 +139,7 @@ public final class DatabaseMonitor implements AutoCloseable {
                 scheduleProbe(MAX_PROBE_INTERVAL);
             }
             return !problems.isEmpty();
-        } catch (SQLException e) {
+        } catch (SQLException _) {
             // Report the original error, because the pool's error does not name the cause.
             markDown(statementError);
             return true;

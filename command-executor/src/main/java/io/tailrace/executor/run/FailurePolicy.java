@@ -177,7 +177,7 @@ record FailurePolicy(
      * @param wait whether the row waits for an executor that has the handler
      */
     RowDecision handlerMissing(boolean wait, String message) {
-        Optional<String> problem = RowName.command(row.name()).match(name -> Optional.empty(), Optional::of);
+        Optional<String> problem = RowName.command(row.name()).match(_ -> Optional.empty(), Optional::of);
         if (problem.isPresent()) {
             return new MarkDead(1, Reason.NAME_INVALID, ErrorDetails.of("NameInvalid", problem.get()));
         }

@@ -38,7 +38,7 @@ final class ReusedIds {
             return;
         }
         EventContent event = claim.request().requireEvent();
-        AtomicBoolean isLogged = loggedNames.get(event.name(), name -> new AtomicBoolean());
+        AtomicBoolean isLogged = loggedNames.get(event.name(), _ -> new AtomicBoolean());
         // A record that is received again keeps its id, even if new settings give it another name or key.
         if (isLogged.get()
                 || claim.request().revision() > 0

@@ -62,7 +62,7 @@ final class RunChain {
     /** Describes a run before its row is locked. Empty if the record does not tell enough, or has no handler. */
     Optional<RunDetails> predict(DueRecord record) {
         return isEmpty()
-                ? channel.handlers().find(record.name(), record::row).map(any -> RunDetails.UNOBSERVED)
+                ? channel.handlers().find(record.name(), record::row).map(_ -> RunDetails.UNOBSERVED)
                 : RunDetails.expectedFrom(channel, record);
     }
 

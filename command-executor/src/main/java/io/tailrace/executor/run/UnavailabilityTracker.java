@@ -52,7 +52,7 @@ final class UnavailabilityTracker {
         }
         metrics.registerUnavailableAge(name, () -> oldestSeconds(name));
         long nextRetryNanos = now + wait.toNanos();
-        rows.compute(id, (key, row) -> {
+        rows.compute(id, (_, row) -> {
             if (row == null) {
                 return new TrackedRow(name, now, nextRetryNanos, false);
             }

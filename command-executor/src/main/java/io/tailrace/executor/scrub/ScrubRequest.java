@@ -65,7 +65,7 @@ record ScrubRequest(
         UUID id;
         try {
             id = UUID.fromString(headers.text(HeaderName.CE_ID).orElse(""));
-        } catch (IllegalArgumentException e) {
+        } catch (IllegalArgumentException _) {
             return Optional.empty();
         }
         String key =

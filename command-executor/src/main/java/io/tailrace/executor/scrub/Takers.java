@@ -43,12 +43,12 @@ record Takers(Map<String, Enrollment> enrolled, Map<String, Set<String>> unenrol
                         config.subscriptions().stream(), new RecordedSubscriptions(config).read().values().stream())
                 .toList();
         known.forEach(each ->
-                others.computeIfAbsent(each.name(), any -> new HashSet<>()).addAll(each.events()));
+                others.computeIfAbsent(each.name(), _ -> new HashSet<>()).addAll(each.events()));
         SubscriptionStartTable starts =
                 new SubscriptionStartTable(connection, config.source().tables());
         if (starts.isReadable()) {
             starts.read()
-                    .forEach(each -> others.computeIfAbsent(each.subscription(), any -> new HashSet<>())
+                    .forEach(each -> others.computeIfAbsent(each.subscription(), _ -> new HashSet<>())
                             .add(each.pattern()));
         }
         others.keySet().removeAll(enrolled.keySet());
@@ -71,7 +71,7 @@ record Takers(Map<String, Enrollment> enrolled, Map<String, Set<String>> unenrol
                 .catchUp()
                 .filter(catchUp -> catchUp.origin() != CatchUp.Origin.NONE)
                 .filter(catchUp -> !Collections.disjoint(catchUp.patterns(), patterns))
-                .ifPresent(any -> owing.add(subscription)));
+                .ifPresent(_ -> owing.add(subscription)));
         unenrolled.forEach((subscription, own) -> {
             if (!Collections.disjoint(own, patterns)) {
                 owing.add(subscription);

@@ -94,7 +94,7 @@ final class WaitingTable {
                 found -> new InboxRow(found.getObject(1, UUID.class), found.getString(2), found.getBoolean(3)),
                 Sql.array(connection, "uuid", events, ScrubRequest::id))) {
             if (row.isFinished()) {
-                finished.computeIfAbsent(row.id(), any -> new HashSet<>()).add(row.subscription());
+                finished.computeIfAbsent(row.id(), _ -> new HashSet<>()).add(row.subscription());
             } else {
                 needed.add(row.id());
             }

@@ -49,7 +49,7 @@ public final class DeclaredPatterns {
         boolean isDue = !hasDeclared || isLatestGone || !known.openPatterns().containsAll(subscription.events());
         Enrollment next = known;
         if (isDue && !known.equals(declaring(known))) {
-            next = lock.change(known, (current, now) -> declaring(current));
+            next = lock.change(known, (current, _) -> declaring(current));
             latestIsAwaySince = null;
             if (!next.openPatterns().equals(known.openPatterns())) {
                 LOG.info(

@@ -106,7 +106,7 @@ public final class SubscriptionTopics implements AutoCloseable {
             hasOnlyOwnOffsets = true;
         } catch (GroupSubscribedToTopicException e) {
             LOG.debug("A member of group {} has yet to leave its catch-up", group, e);
-        } catch (AuthorizationException e) {
+        } catch (AuthorizationException _) {
             hasOnlyOwnOffsets = true;
         }
     }

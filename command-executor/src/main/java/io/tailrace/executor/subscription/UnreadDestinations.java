@@ -83,7 +83,7 @@ record UnreadDestinations(SubscriptionOffsets offsets, SubscriptionConfig subscr
                 .flatMap(routes -> routes.rules().stream())
                 .filter(rule -> patterns.stream().anyMatch(new RoutePattern(rule.pattern())::overlaps))
                 .toList();
-        OffsetSpec first = begun.filter(any -> !isFromEarliest())
+        OffsetSpec first = begun.filter(_ -> !isFromEarliest())
                 .map(time -> OffsetSpec.forTimestamp(time.toEpochMilli()))
                 .orElseGet(OffsetSpec::earliest);
         Map<String, OffsetSpec> topics = new HashMap<>();

@@ -66,7 +66,7 @@ final class AnswerBody implements HttpResponse.BodySubscriber<AnswerBody> {
         boolean hasEnded = false;
         try {
             hasEnded = ended.get();
-        } catch (InterruptedException e) {
+        } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
             ended.complete(false);
         } catch (ExecutionException e) {

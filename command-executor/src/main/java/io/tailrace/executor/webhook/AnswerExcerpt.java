@@ -151,7 +151,7 @@ final class AnswerExcerpt {
             return json.textValue();
         }
         String cause = CAUSE_FIELDS.stream()
-                .filter(name -> depth < MAX_CAUSE_DEPTH)
+                .filter(_ -> depth < MAX_CAUSE_DEPTH)
                 .map(json::path)
                 .filter(field -> field.isTextual() || field.isContainerNode())
                 .map(field -> causeIn(field, depth + 1))

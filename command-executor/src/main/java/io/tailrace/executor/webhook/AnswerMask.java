@@ -36,8 +36,8 @@ final class AnswerMask {
             UNESCAPE,
             UNESCAPE,
             UNESCAPE,
-            new Step(Pattern.compile("[\\h\\v]+"), blanks -> " "),
-            new Step(Pattern.compile("(?: |<[^<>]*>)++"), tags -> " "));
+            new Step(Pattern.compile("[\\h\\v]+"), _ -> " "),
+            new Step(Pattern.compile("(?: |<[^<>]*>)++"), _ -> " "));
 
     private static final Pattern CUT_ESCAPE =
             Pattern.compile("(\\\\(u\\p{XDigit}{0,3})?|&#?\\w{0,6}|%\\p{XDigit}?)\\z");

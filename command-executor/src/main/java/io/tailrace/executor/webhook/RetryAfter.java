@@ -38,7 +38,7 @@ final class RetryAfter {
         try {
             Instant retryAt = DateTimeFormatter.RFC_1123_DATE_TIME.parse(text, Instant::from);
             return retryAt.isAfter(now) ? Optional.of(clamp(Duration.between(now, retryAt))) : Optional.empty();
-        } catch (DateTimeException e) {
+        } catch (DateTimeException _) {
             return Optional.empty();
         }
     }

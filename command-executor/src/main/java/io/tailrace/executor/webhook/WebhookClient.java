@@ -172,7 +172,7 @@ final class WebhookClient {
         setSystemProperties();
         try {
             HttpRequest.newBuilder().header("Host", "localhost");
-        } catch (IllegalArgumentException e) {
+        } catch (IllegalArgumentException _) {
             throw new StartRefused(
                     "webhooks must set the Host header, but this JVM's HTTP client was initialized without allowing it; start"
                             + " the JVM with -D" + RESTRICTED_HEADERS_PROPERTY + "=host");
@@ -269,7 +269,7 @@ final class WebhookClient {
             try {
                 await(response);
                 return Objects.requireNonNull(begun.get());
-            } catch (InterruptedException e) {
+            } catch (InterruptedException _) {
                 response.cancel(true);
                 throw new RequestAbandoned(limit);
             } catch (ExecutionException e) {
@@ -294,7 +294,7 @@ final class WebhookClient {
         private void await(CompletableFuture<?> response) throws InterruptedException, ExecutionException {
             try {
                 response.get(timeout.remainingNanos(), TimeUnit.NANOSECONDS);
-            } catch (TimeoutException e) {
+            } catch (TimeoutException _) {
                 onOverdue.run();
                 response.get();
             }
@@ -312,7 +312,7 @@ final class WebhookClient {
         }
 
         private Answer noContent() {
-            HttpHeaders none = HttpHeaders.of(Map.of(), (name, value) -> true);
+            HttpHeaders none = HttpHeaders.of(Map.of(), (_, _) -> true);
             return new Answer(204, none, new AnswerBody(bodyTimeout(), backgroundDrains), request, time());
         }
 
@@ -336,7 +336,7 @@ final class WebhookClient {
             }
             try {
                 probe.setHeader(name, value.reveal());
-            } catch (IllegalArgumentException e) {
+            } catch (IllegalArgumentException _) {
                 throw new IllegalArgumentException("header '%s' cannot be sent: invalid name or value".formatted(name));
             }
         });

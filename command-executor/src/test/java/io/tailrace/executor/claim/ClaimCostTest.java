@@ -117,7 +117,7 @@ class ClaimCostTest {
         try (Connection snapshot = ClaimDatabase.open(stack)) {
             Sql.run(snapshot, OPEN_SNAPSHOT);
 
-            assertThat(readsOfLeases(kind, stack, rows, row -> "busy")).isLessThan(rows * (rows - 1L) / 2 + 10L * rows);
+            assertThat(readsOfLeases(kind, stack, rows, _ -> "busy")).isLessThan(rows * (rows - 1L) / 2 + 10L * rows);
             assertThat(readsOfLeases(kind, stack, rows, row -> "key-" + row)).isLessThan(10L * rows);
         }
     }
@@ -127,7 +127,7 @@ class ClaimCostTest {
     @EnumSource
     void renewalAndFailureUnderAnOpenSnapshotReadNoOtherLease(RowKind kind, Stack stack) throws Exception {
         int rows = 100;
-        List<ClaimRequest> requests = dueAmongOthers(kind, stack, rows, row -> "");
+        List<ClaimRequest> requests = dueAmongOthers(kind, stack, rows, _ -> "");
         Leases leases = new Leases(kind.table());
         try (Connection snapshot = ClaimDatabase.open(stack);
                 Connection connection = ClaimDatabase.open(stack)) {

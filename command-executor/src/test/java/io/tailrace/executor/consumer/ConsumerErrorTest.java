@@ -29,10 +29,10 @@ class ConsumerErrorTest {
                 new DueCommandDecoder(config.topicNames(), config.ceSource(), 0),
                 Map.of(),
                 "",
-                any -> Long.MAX_VALUE);
+                _ -> Long.MAX_VALUE);
         ExecutorMetrics metrics = new ExecutorMetrics(new SimpleMeterRegistry(), "default", "commands", 1);
 
-        try (KeyedWorkerPool queues = new KeyedWorkerPool(WorkerCounts.of(1, false), name -> false);
+        try (KeyedWorkerPool queues = new KeyedWorkerPool(WorkerCounts.of(1, false), _ -> false);
                 ExecutorConsumer consumer = new ExecutorConsumer(config, spec, queues, metrics)) {
             consumer.start();
 

@@ -90,7 +90,7 @@ class DueCommandDecoderTest {
                 Optional.empty());
         try {
             return Optional.of(decoder.decode(record));
-        } catch (DueRecordDecoder.MalformedRecordException e) {
+        } catch (DueRecordDecoder.MalformedRecordException _) {
             return Optional.empty();
         }
     }

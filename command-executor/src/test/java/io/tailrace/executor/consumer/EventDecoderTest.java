@@ -43,7 +43,7 @@ class EventDecoderTest {
             TOPICS,
             "shop/db",
             new PartitionHistory(12, Optional.empty(), List.of(new EarlierCount("shop/db", 2, 1))),
-            any -> false);
+            _ -> false);
 
     @Test
     void findsTheRawPartitionByTheCountOfTheEventsEpoch() {
@@ -165,7 +165,7 @@ class EventDecoderTest {
     private Optional<DueRecord> decode(String topic, Headers headers, @Nullable String value) {
         try {
             return Optional.of(decoder.decode(record(topic, headers, value)));
-        } catch (DueRecordDecoder.MalformedRecordException e) {
+        } catch (DueRecordDecoder.MalformedRecordException _) {
             return Optional.empty();
         }
     }

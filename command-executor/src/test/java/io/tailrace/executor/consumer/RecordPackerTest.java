@@ -36,7 +36,7 @@ class RecordPackerTest {
                 TOPICS,
                 "shop/db",
                 PartitionHistory.of(12),
-                any -> true);
+                _ -> true);
         ConsumerRecord<byte[], byte[]> record =
                 record("shop.events.sales", random, random.nextBoolean() ? null : text(random));
         DueRecord due = decoder.decode(record);

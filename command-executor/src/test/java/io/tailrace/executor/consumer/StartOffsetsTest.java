@@ -34,7 +34,7 @@ class StartOffsetsTest {
                 new DueCommandDecoder(config.topicNames(), config.ceSource(), 0),
                 Map.of(),
                 "",
-                any -> Long.MAX_VALUE);
+                _ -> Long.MAX_VALUE);
         Map<String, Object> consumerSettings = ClientSettings.consumer(config.kafka());
         consumerSettings.put("group.id", spec.group());
         Map<String, Object> transactional = ClientSettings.producer(config.kafka());

@@ -71,7 +71,7 @@ class HandlersTest {
     }
 
     private static ExternalHandler external(String name) {
-        return ExternalHandler.of(name, String.class, (payload, command) -> Result.success());
+        return ExternalHandler.of(name, String.class, (_, _) -> Result.success());
     }
 
     @Test

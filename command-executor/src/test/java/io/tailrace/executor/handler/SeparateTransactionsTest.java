@@ -125,7 +125,7 @@ class SeparateTransactionsTest {
     @Test
     void isSilentWithAManagerOrWithoutTheAnnotation() {
         Handlers managed = HANDLERS.toBuilder()
-                .transactions(pool -> {
+                .transactions(_ -> {
                     throw new AssertionError("no row runs");
                 })
                 .build();

@@ -379,7 +379,7 @@ class IdentitiesTest {
                     InboundConfig.of(config).get(record.topic().equals("big-orders") ? 0 : 1),
                     config,
                     config.router()::routes,
-                    (framed, label, from) -> Decoded.unreadable("no registry"));
+                    (_, _, _) -> Decoded.unreadable("no registry"));
             batch.add(decoder.decode(record, "topic-id", writer.answersAmong(List.of(record), decoder, "topic-id")));
         }
         List<String> payloads = new ArrayList<>();

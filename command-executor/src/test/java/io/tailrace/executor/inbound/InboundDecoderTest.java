@@ -65,7 +65,7 @@ class InboundDecoderTest {
                 Optional.empty(),
                 Optional.empty(),
                 Optional.empty());
-        return new InboundDecoder(inbound, BILLING, BILLING.router()::routes, (framed, label, from) -> {
+        return new InboundDecoder(inbound, BILLING, BILLING.router()::routes, (framed, label, _) -> {
             if (framed.utf8().equals("down")) {
                 throw new RegistryUnavailableException("down");
             }
@@ -374,7 +374,7 @@ class InboundDecoderTest {
                 InboundConfig.of(config).get(0),
                 config,
                 config.router()::routes,
-                (framed, label, from) -> Decoded.unreadable("no registry"));
+                (_, _, _) -> Decoded.unreadable("no registry"));
     }
 
     @Test
@@ -540,11 +540,10 @@ class InboundDecoderTest {
                 Optional.empty(),
                 Optional.empty(),
                 Optional.empty());
-        InboundDecoder encoded =
-                new InboundDecoder(inbound, BILLING, BILLING.router()::routes, (framed, label, from) -> {
-                    asked.add(from + " " + HexFormat.of().formatHex(framed.array()));
-                    return Decoded.of(Bytes.utf8("{}"));
-                });
+        InboundDecoder encoded = new InboundDecoder(inbound, BILLING, BILLING.router()::routes, (framed, _, from) -> {
+            asked.add(from + " " + HexFormat.of().formatHex(framed.array()));
+            return Decoded.of(Bytes.utf8("{}"));
+        });
         ConsumerRecord<byte[], byte[]> record = record(new byte[] {'k'}, new byte[] {0, 2});
         record.headers().add("__value_schema_id", new byte[] {0, 0, 0, 0, 7});
 

@@ -167,7 +167,7 @@ class InboundPropertiesTest {
                 type.append(pick(List.of("a", ".", "$", ":", "0", "-", "_", "é", "raw", ".v2"), random));
             }
             String name = EventNames.of(type.toString(), "shop").orElseThrow().text();
-            assertThat(types.computeIfAbsent(name, any -> type.toString())).isEqualTo(type.toString());
+            assertThat(types.computeIfAbsent(name, _ -> type.toString())).isEqualTo(type.toString());
         }
     }
 

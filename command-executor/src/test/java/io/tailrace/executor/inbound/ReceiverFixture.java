@@ -92,7 +92,7 @@ final class ReceiverFixture implements AutoCloseable {
         Receiver receiver = closeLater(new Receiver(
                 config,
                 config.router()::routes,
-                (framed, label, from) -> {
+                (framed, _, _) -> {
                     onDecode.run();
                     if (registryIsDown) {
                         throw new RegistryUnavailableException("the registry is down");

@@ -393,7 +393,7 @@ class ReceiverTest {
 
             billing.await(() -> {
                 // Lets a minute pass.
-                IntStream.range(0, 60).forEach(second -> receiver.status.watch.sample());
+                IntStream.range(0, 60).forEach(_ -> receiver.status.watch.sample());
                 assertThat(receiver.health().detail()).contains("stuck", "orders partition=0 offset=0");
             });
             assertThat(receiver.health().isReady()).isFalse();

@@ -115,7 +115,7 @@ class JtaTransactionsTest {
                 "subscriptions", Map.of("billing", Map.of("events", List.of("shop.*")))));
         Handlers handlers = Handlers.builder()
                 .transactions(transactions)
-                .add(EventHandler.of("billing", "shop.*", Object.class, (payload, event) -> {
+                .add(EventHandler.of("billing", "shop.*", Object.class, (_, _) -> {
                     insert(pool, 2);
                     return Result.success();
                 }))

@@ -119,8 +119,8 @@ class LimiterTest {
 
         assertWaits(A);
         assertThat(limiter.nextSync().asks()).extracting(Ask::starts).containsExactly(1);
-        assertThat(sync(ask -> 0)).extracting(Ask::starts).containsExactly(1);
-        assertThat(sync(ask -> 0)).extracting(Ask::starts).containsExactly(0);
+        assertThat(sync(_ -> 0)).extracting(Ask::starts).containsExactly(1);
+        assertThat(sync(_ -> 0)).extracting(Ask::starts).containsExactly(0);
     }
 
     @Test
@@ -143,13 +143,13 @@ class LimiterTest {
         Limiter.Sync quiet = limiter.nextSync();
         assertThat(quiet.asks()).isEmpty();
         limiter.onAnswer(quiet, new Answer(Map.of(), Set.of("one/running")));
-        sync(ask -> 0);
+        sync(_ -> 0);
         assertWaits(B);
 
-        assertThat(sync(ask -> 0)).extracting(Ask::held).containsExactly(1);
+        assertThat(sync(_ -> 0)).extracting(Ask::held).containsExactly(1);
         permit.release();
         assertWaits(B);
-        assertThat(sync(ask -> 0)).extracting(Ask::held).containsExactly(0);
+        assertThat(sync(_ -> 0)).extracting(Ask::held).containsExactly(0);
     }
 
     @Test
@@ -207,7 +207,7 @@ class LimiterTest {
         CompletableFuture<Admission> turn = startTurn(A);
         // Another busy executor has yet to return the permit.
         millis += 100;
-        sync(ask -> 0);
+        sync(_ -> 0);
         pass(40);
         assertThat(turn).succeedsWithin(TIMEOUT).isInstanceOf(Permit.class);
     }
@@ -216,12 +216,12 @@ class LimiterTest {
     void rowWithRareTurnsIsParkedIfThereIsStillNoStock() {
         assertWaits(A);
         for (; millis < 4000; millis += 20) {
-            sync(ask -> 0);
+            sync(_ -> 0);
         }
         assertThat(limiter.isIdle()).isTrue();
 
         CompletableFuture<Admission> turn = startTurn(A);
-        sync(ask -> 0);
+        sync(_ -> 0);
         assertThat(turn).succeedsWithin(TIMEOUT).isInstanceOf(Admission.Park.class);
     }
 
@@ -229,7 +229,7 @@ class LimiterTest {
     void newTenantIsAskedForBeforeThoseThatWait() {
         limiter = limiterOf(perTenant(running("each", 1, "*")));
         IntStream.range(0, SyncInterval.MAX_ASKS).forEach(n -> assertWaits(scope("a", "old" + n)));
-        sync(ask -> 0);
+        sync(_ -> 0);
         millis += 300;
 
         start(obtain(scope("a", "new")));

@@ -46,7 +46,7 @@ class PermitsAfterCrashTest {
 
             try (Connection other = await().atMost(Duration.ofMinutes(2))
                     .ignoreExceptions()
-                    .until(() -> connect(postgres), any -> true)) {
+                    .until(() -> connect(postgres), _ -> true)) {
                 Sql.run(other, "UPDATE tailrace.limit_executor SET lost_at = now() - interval '2 seconds'");
                 table.sync(other, UUID.randomUUID(), 1, List.of(), TERM);
 

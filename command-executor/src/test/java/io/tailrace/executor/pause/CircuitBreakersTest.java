@@ -32,7 +32,7 @@ class CircuitBreakersTest {
         fail(50, UNAVAILABLE, n -> row(null, n % 2));
         assertThat(open).isEmpty();
 
-        fail(1, UNAVAILABLE, n -> row(null, 2));
+        fail(1, UNAVAILABLE, _ -> row(null, 2));
         assertThat(open).containsExactly("ship");
     }
 
@@ -131,7 +131,7 @@ class CircuitBreakersTest {
                 .map(this::admits)
                 .containsExactly(false, true, true, false);
 
-        fail(1, TIMEOUT, n -> trial);
+        fail(1, TIMEOUT, _ -> trial);
         assertSucceeds(row(null, 12));
 
         fail(10, TIMEOUT, n -> row(null, n));

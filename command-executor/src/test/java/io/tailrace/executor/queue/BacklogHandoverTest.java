@@ -54,14 +54,14 @@ class BacklogHandoverTest {
                 .toList();
         Map<Object, Deque<Row>> unfinished = new HashMap<>();
         topic.forEach(row ->
-                unfinished.computeIfAbsent(row.key(), any -> new ArrayDeque<>()).add(row));
+                unfinished.computeIfAbsent(row.key(), _ -> new ArrayDeque<>()).add(row));
         Map<Object, Deque<Row>> queued = new LinkedHashMap<>();
         OffsetTracker tracker = tracker(OffsetMetadata.offsetOnly(0));
         int next = 0;
         for (int step = 0; step < 5000 && tracker.commitOffset() < topic.size(); step++) {
             for (int end = Math.min(topic.size(), next + random.nextInt(400)); next < end; next++) {
                 if (offer(tracker, topic.get(next))) {
-                    queued.computeIfAbsent(topic.get(next).key(), any -> new ArrayDeque<>())
+                    queued.computeIfAbsent(topic.get(next).key(), _ -> new ArrayDeque<>())
                             .add(topic.get(next));
                 }
             }

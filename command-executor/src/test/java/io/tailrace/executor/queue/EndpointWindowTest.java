@@ -57,7 +57,7 @@ class EndpointWindowTest {
     void executorsDoNotLengthenEachOthersQueues(int executors) {
         SimulatedEndpoint shop = server(3, TEN_MINUTES);
         IntStream.range(0, executors)
-                .forEach(any -> shop.commands(shop.executor()).add(3_000 / executors, 3, about(2_000)));
+                .forEach(_ -> shop.commands(shop.executor()).add(3_000 / executors, 3, about(2_000)));
         shop.finish();
 
         assertThat(shop.longestRequest).isLessThan(10_500);
@@ -225,8 +225,7 @@ class EndpointWindowTest {
         large.finish(commands.add(1, 1, about(2_000)));
         int before = executor.window();
 
-        IntStream.range(0, 200)
-                .forEach(any -> executor.begin("commands", refused).end(Endpoint.Outcome.BUSY));
+        IntStream.range(0, 200).forEach(_ -> executor.begin("commands", refused).end(Endpoint.Outcome.BUSY));
 
         assertThat(before).isGreaterThan(2);
         assertThat(executor.window()).isEqualTo(shrinks ? 2 : before);
@@ -305,12 +304,12 @@ class EndpointWindowTest {
         large.pass(HOUR);
         assertThat(executor.window()).isGreaterThanOrEqualTo(24);
 
-        large.isDown = name -> true;
+        large.isDown = _ -> true;
         commands.add(200, 3, about(2_000));
         large.pass(60_000);
         assertThat(executor.window()).isEqualTo(2);
 
-        large.isDown = name -> false;
+        large.isDown = _ -> false;
         large.finish();
         assertThat(executor.window()).isGreaterThanOrEqualTo(24);
     }

@@ -91,7 +91,7 @@ class FloodWatchTest {
                                     Instant.ofEpochMilli(EPOCH + skew + now).toString())
                             .put(HeaderName.NOT_BEFORE, EPOCH + skew + now + 1)
                             .build()));
-            IntStream.range(0, rows).forEach(any -> upstream.add(commit));
+            IntStream.range(0, rows).forEach(_ -> upstream.add(commit));
         }
 
         /** Commits an import and one row of another tenant, and runs until all have finished. */

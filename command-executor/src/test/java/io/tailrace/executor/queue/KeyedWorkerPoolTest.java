@@ -27,7 +27,7 @@ class KeyedWorkerPoolTest {
         CountDownLatch go = new CountDownLatch(1);
         Map<Long, Boolean> suspects = new ConcurrentHashMap<>();
         try (KeyedWorkerPool queues =
-                new KeyedWorkerPool(WorkerCounts.of(3, false), name -> false, Duration.ofMillis(100))) {
+                new KeyedWorkerPool(WorkerCounts.of(3, false), _ -> false, Duration.ofMillis(100))) {
             PartitionAssignment slow = SimulatedWorkers.partition(0);
             PartitionAssignment other = SimulatedWorkers.partition(1);
             queues.startIsolation(other);
@@ -43,7 +43,7 @@ class KeyedWorkerPoolTest {
                         queue.head().finish();
                         return Duration.ZERO;
                     },
-                    dropped -> {});
+                    _ -> {});
             queues.submit(slow, List.of(row(slow, 1), row(slow, 2)));
             queues.submit(other, List.of(row(other, 3)));
             assertThat(others.await(20, TimeUnit.SECONDS)).as("%s", suspects).isTrue();
@@ -58,7 +58,7 @@ class KeyedWorkerPoolTest {
     void workerDoesNotInheritThreadLocalsAndSuspensionEndsByItself() {
         CompletableFuture<Optional<String>> seen = new CompletableFuture<>();
         TENANT.set("acme");
-        try (KeyedWorkerPool queues = new KeyedWorkerPool(WorkerCounts.of(1, false), name -> false)) {
+        try (KeyedWorkerPool queues = new KeyedWorkerPool(WorkerCounts.of(1, false), _ -> false)) {
             PartitionAssignment partition = SimulatedWorkers.partition(0);
             queues.start(
                     queue -> {
@@ -66,7 +66,7 @@ class KeyedWorkerPoolTest {
                         queue.head().finish();
                         return Duration.ZERO;
                     },
-                    dropped -> {});
+                    _ -> {});
             Scope scope = new Scope(new Flow("ship", null), false);
             // The lock keeps the first suspension from ending before the second, which must not prolong it.
             synchronized (queues) {
@@ -85,7 +85,7 @@ class KeyedWorkerPoolTest {
     @Test
     void holdEndsWithoutAnotherCall() {
         CompletableFuture<Long> ran = new CompletableFuture<>();
-        try (KeyedWorkerPool queues = new KeyedWorkerPool(WorkerCounts.of(1, false), name -> false)) {
+        try (KeyedWorkerPool queues = new KeyedWorkerPool(WorkerCounts.of(1, false), _ -> false)) {
             PartitionAssignment partition = SimulatedWorkers.partition(0);
             queues.submit(partition, List.of(row(partition, 1)));
             queues.hold(Set.of(new Flow("ship", null)), Duration.ofMillis(200));
@@ -95,7 +95,7 @@ class KeyedWorkerPoolTest {
                         queue.head().finish();
                         return Duration.ZERO;
                     },
-                    dropped -> {});
+                    _ -> {});
 
             assertThat(ran).succeedsWithin(Duration.ofSeconds(20)).isEqualTo(1L);
         }
@@ -105,7 +105,7 @@ class KeyedWorkerPoolTest {
     @Test
     void successorRunsNextWhetherOrNotTheWorkerPassesOn() throws Exception {
         BlockingQueue<Long> turns = new LinkedBlockingQueue<>();
-        try (KeyedWorkerPool queues = new KeyedWorkerPool(WorkerCounts.of(1, false), name -> false)) {
+        try (KeyedWorkerPool queues = new KeyedWorkerPool(WorkerCounts.of(1, false), _ -> false)) {
             PartitionAssignment partition = SimulatedWorkers.partition(0);
             queues.submit(
                     partition, List.of(row(partition, 1), row(partition, 2), row(partition, 3), row(partition, 4)));
@@ -114,14 +114,14 @@ class KeyedWorkerPoolTest {
                         first.head().finish();
                         turns.add(first.head().record().offset());
                         if (first.head().record().offset() == 1) {
-                            first.worker().takeSuccessor(any -> true);
+                            first.worker().takeSuccessor(_ -> true);
                             KeyQueue second = first.worker().passOn();
                             turns.add(second.head().record().offset());
-                            second.worker().takeSuccessor(any -> true);
+                            second.worker().takeSuccessor(_ -> true);
                         }
                         return Duration.ZERO;
                     },
-                    dropped -> {});
+                    _ -> {});
 
             assertThat(List.of(turns.take(), turns.take(), turns.take(), turns.take(), turns.take()))
                     .containsExactly(1L, 2L, 3L, 2L, 4L);
@@ -134,7 +134,7 @@ class KeyedWorkerPoolTest {
         BlockingQueue<RowTask> turns = new LinkedBlockingQueue<>();
         CompletableFuture<List<RowTask>> behindHead = new CompletableFuture<>();
         AtomicInteger runs = new AtomicInteger();
-        try (KeyedWorkerPool queues = new KeyedWorkerPool(WorkerCounts.of(1, false), name -> false)) {
+        try (KeyedWorkerPool queues = new KeyedWorkerPool(WorkerCounts.of(1, false), _ -> false)) {
             PartitionAssignment partition = SimulatedWorkers.partition(0);
             queues.submit(partition, List.of(keyedRow(partition, 1), keyedRow(partition, 2)));
             queues.start(
@@ -151,7 +151,7 @@ class KeyedWorkerPoolTest {
                         turns.add(head);
                         return Duration.ZERO;
                     },
-                    dropped -> {});
+                    _ -> {});
             RowTask first = turns.take();
             assertThat(behindHead.get())
                     .doesNotContain(first)
@@ -181,7 +181,7 @@ class KeyedWorkerPoolTest {
     private static void awaitUninterruptibly(CountDownLatch latch) {
         try {
             latch.await();
-        } catch (InterruptedException e) {
+        } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
         }
     }

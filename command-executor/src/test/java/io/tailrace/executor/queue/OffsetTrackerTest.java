@@ -158,7 +158,7 @@ class OffsetTrackerTest {
     @Test
     void listedRecordThatIsMissingOrSkippedLeavesAllLaterRowsUnfinished() {
         List<Consumer<OffsetTracker>> waysPastIt =
-                List.of(compacted -> {}, rejected -> rejected.skip(12), polledPast -> polledPast.advanceTo(14));
+                List.of(_ -> {}, rejected -> rejected.skip(12), polledPast -> polledPast.advanceTo(14));
         assertThat(waysPastIt).allSatisfy(wayPastIt -> {
             OffsetTracker tracker = new OffsetTracker(
                     new OffsetMetadata(false, 10, 20, List.of(10L, 12L)), new QueueMemoryBudget(Long.MAX_VALUE));

@@ -148,9 +148,9 @@ class SchedulerTest {
         workers.scheduler.lend(50, lent::add);
 
         assertThat(lent).isEmpty();
-        assertThat(workers.scheduler.startSuccessor(turn, any -> true, 0)).isNull();
+        assertThat(workers.scheduler.startSuccessor(turn, _ -> true, 0)).isNull();
         workers.scheduler.hold(Set.of(), 0);
-        assertThat(workers.scheduler.startSuccessor(turn, any -> true, 0)).isNotNull();
+        assertThat(workers.scheduler.startSuccessor(turn, _ -> true, 0)).isNotNull();
         assertThat(workers.scheduler.running()).isOne();
     }
 
@@ -160,7 +160,7 @@ class SchedulerTest {
         ReadyKeys.Turn turn = Objects.requireNonNull(workers.scheduler.next(0));
         workers.add(NOISY, 20, 1, 1);
 
-        assertThat(workers.scheduler.startSuccessor(turn, any -> true, 0)).isNull();
+        assertThat(workers.scheduler.startSuccessor(turn, _ -> true, 0)).isNull();
     }
 
     @Test

@@ -60,13 +60,13 @@ final class SimulatedEndpoint implements AutoCloseable {
     boolean refusesWhenFull;
 
     /** The names for which the proxy answers 502. */
-    Predicate<String> isDown = name -> false;
+    Predicate<String> isDown = _ -> false;
 
     /** The names of which the application accepts one request a second, and answers 429 to the others. */
-    Predicate<String> isThrottled = name -> false;
+    Predicate<String> isThrottled = _ -> false;
 
     /** The names that the server answers without a worker, even when it is full. */
-    Predicate<String> needsNoWorker = name -> false;
+    Predicate<String> needsNoWorker = _ -> false;
 
     private final PriorityQueue<Event> events =
             new PriorityQueue<>(Comparator.comparingLong(Event::at).thenComparingLong(Event::order));
@@ -75,7 +75,7 @@ final class SimulatedEndpoint implements AutoCloseable {
     private final PriorityQueue<Long> workers;
 
     /** Only lends its lock to the queues. */
-    private final KeyedWorkerPool owner = new KeyedWorkerPool(WorkerCounts.of(1, false), name -> false);
+    private final KeyedWorkerPool owner = new KeyedWorkerPool(WorkerCounts.of(1, false), _ -> false);
 
     private final PartitionAssignment partition = SimulatedWorkers.partition(0);
     private final Map<RowTask, Jobs> rows = new HashMap<>();
@@ -114,7 +114,7 @@ final class SimulatedEndpoint implements AutoCloseable {
             this.name = name;
             this.endpoint = endpoint;
             Endpoint.Sender sender = new Endpoint.Sender(name, () -> after(0, this::dispatch));
-            this.scheduler = new Scheduler(counts, any -> true, new EndpointGate(sender, any -> Optional.of(endpoint)));
+            this.scheduler = new Scheduler(counts, _ -> true, new EndpointGate(sender, _ -> Optional.of(endpoint)));
         }
 
         /** Adds rows without a key, spread over so many names. */

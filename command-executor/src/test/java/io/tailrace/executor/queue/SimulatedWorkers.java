@@ -62,7 +62,7 @@ final class SimulatedWorkers implements AutoCloseable {
     /** Names that begin with "hook" have external handlers. */
     SimulatedWorkers(WorkerCounts counts) {
         scheduler = new Scheduler(counts, name -> name.startsWith("hook"), EndpointGate.withoutEndpoints());
-        owner = new KeyedWorkerPool(counts, name -> false);
+        owner = new KeyedWorkerPool(counts, _ -> false);
     }
 
     static PartitionAssignment partition(int number) {

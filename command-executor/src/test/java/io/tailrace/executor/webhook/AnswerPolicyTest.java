@@ -56,7 +56,7 @@ class AnswerPolicyTest {
     private final MutableClock clock = MutableClock.at(Instant.EPOCH);
     private final Endpoint endpoint = new Endpoints().of(config.uri());
     private final TestRow row = new TestRow();
-    private final AnswerPolicy policy = new AnswerPolicy(config, endpoint, clock, answer -> List.of());
+    private final AnswerPolicy policy = new AnswerPolicy(config, endpoint, clock, _ -> List.of());
 
     private String text = "";
 
@@ -219,7 +219,7 @@ class AnswerPolicyTest {
         body.onNext(List.of(UTF_8.encode(text)));
         Answer answer = new Answer(
                 status,
-                HttpHeaders.of(headers, (name, value) -> true),
+                HttpHeaders.of(headers, (_, _) -> true),
                 body,
                 HttpRequest.newBuilder(config.uri()).build(),
                 time);

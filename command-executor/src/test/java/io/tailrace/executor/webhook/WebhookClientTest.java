@@ -81,7 +81,7 @@ class WebhookClientTest {
             AtomicInteger lookups = new AtomicInteger();
             // DNS rebinding: the first lookup returns the public address, later ones return the private one.
             WebhookClient.HostResolver rebinding =
-                    host -> new InetAddress[] {lookups.getAndIncrement() == 0 ? LOOPBACK : internal};
+                    _ -> new InetAddress[] {lookups.getAndIncrement() == 0 ? LOOPBACK : internal};
             WebhookClient refused = guarded("http://hooks.example:" + notListening.getLocalPort(), rebinding);
             assertThatThrownBy(() -> refused.post(new byte[0], Map.of(), () -> {}))
                     .isInstanceOf(IOException.class);
@@ -91,7 +91,7 @@ class WebhookClientTest {
             assertThat(rebound.post(new byte[0], Map.of(), () -> {}).request().uri())
                     .hasHost("127.0.0.1");
             assertThat(lookups).hasValue(1);
-            WebhookClient mixed = guarded(url, host -> new InetAddress[] {LOOPBACK, internal});
+            WebhookClient mixed = guarded(url, _ -> new InetAddress[] {LOOPBACK, internal});
             for (WebhookClient client : List.of(rebound, mixed)) {
                 assertThatThrownBy(() -> client.post(new byte[0], Map.of(), () -> {}))
                         .isInstanceOf(WebhookClient.NonPublicAddressException.class)
@@ -99,7 +99,7 @@ class WebhookClientTest {
             }
             assertThat(hosts).hasSize(1);
 
-            WebhookClient allowed = new WebhookClient(config(url, true), host -> new InetAddress[] {LOOPBACK}, null);
+            WebhookClient allowed = new WebhookClient(config(url, true), _ -> new InetAddress[] {LOOPBACK}, null);
             assertThat(allowed.post(new byte[] {1}, Map.of(), () -> {}).statusCode())
                     .isEqualTo(204);
             assertThat(hosts).hasSize(2).containsOnly("hooks.example:%d /in?a=b%%20c".formatted(port));
@@ -186,7 +186,7 @@ class WebhookClientTest {
                             URI.create("http://127.0.0.1:%d/".formatted(server.getLocalPort())))
                     .build();
             HttpClient client = HttpClient.newHttpClient();
-            assertThat(client.send(request, response -> new AnswerBody(Duration.ofMillis(100), new Semaphore(0)))
+            assertThat(client.send(request, _ -> new AnswerBody(Duration.ofMillis(100), new Semaphore(0)))
                             .statusCode())
                     .isEqualTo(200);
             assertThat(nextRead.get(10, TimeUnit.SECONDS)).as("end of stream").isEqualTo(-1);
@@ -232,7 +232,7 @@ class WebhookClientTest {
                     Map.of());
             Duration resendWindow = server.equals("closes late") ? Duration.ZERO : Duration.ofHours(1);
             WebhookClient client = new WebhookClient(
-                    config, host -> new InetAddress[] {LOOPBACK, LOOPBACK}, null, AddressGuard::isPublic, resendWindow);
+                    config, _ -> new InetAddress[] {LOOPBACK, LOOPBACK}, null, AddressGuard::isPublic, resendWindow);
             assertThatThrownBy(() -> client.post(new byte[0], Map.of(), () -> {}))
                     .isInstanceOf(WebhookClient.NoResponseException.class)
                     .hasMessage(cause);
@@ -347,7 +347,7 @@ class WebhookClientTest {
                     // Block until the client times out.
                     assertThat(in.read()).isEqualTo(-1);
                 }
-            } catch (IOException e) {
+            } catch (IOException _) {
                 return;
             }
         }
@@ -373,15 +373,14 @@ class WebhookClientTest {
                 Duration.ofSeconds(1),
                 true,
                 Map.of("Authorization", Secret.of("Bearer t0ps3crét")));
-        assertThatThrownBy(
-                        () -> new WebhookClient(config, host -> new InetAddress[] {LOOPBACK}, null).validateHeaders())
+        assertThatThrownBy(() -> new WebhookClient(config, _ -> new InetAddress[] {LOOPBACK}, null).validateHeaders())
                 .hasMessageContainingAll("Authorization", "ASCII")
                 .hasMessageNotContaining("t0ps");
     }
 
     private static WebhookClient client(String host, int port, SSLContext tls) {
         return new WebhookClient(
-                config("https://%s:%d".formatted(host, port), true), name -> new InetAddress[] {LOOPBACK}, tls);
+                config("https://%s:%d".formatted(host, port), true), _ -> new InetAddress[] {LOOPBACK}, tls);
     }
 
     private interface ServerCallback {

@@ -77,7 +77,7 @@ class WebhookHandlerTest {
         server.createContext("/", exchange -> {
             try (exchange) {
                 requests.add(new Request(
-                        HttpHeaders.of(exchange.getRequestHeaders(), (name, value) -> true),
+                        HttpHeaders.of(exchange.getRequestHeaders(), (_, _) -> true),
                         new String(exchange.getRequestBody().readAllBytes(), UTF_8)));
                 answer.handle(exchange);
             }
@@ -133,7 +133,7 @@ class WebhookHandlerTest {
         try {
             new Webhook(secret).verify(request.body(), request.headers().map());
             return true;
-        } catch (WebhookVerificationException e) {
+        } catch (WebhookVerificationException _) {
             return false;
         }
     }

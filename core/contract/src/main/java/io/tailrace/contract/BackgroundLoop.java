@@ -104,7 +104,7 @@ public final class BackgroundLoop implements AutoCloseable {
     public boolean join(Duration timeout) {
         try {
             TimeUnit.NANOSECONDS.timedJoin(thread, timeout.toNanos());
-        } catch (InterruptedException e) {
+        } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
         }
         return !thread.isAlive();
@@ -148,7 +148,7 @@ public final class BackgroundLoop implements AutoCloseable {
             try {
                 signal.awaitWakeUp(end.remaining());
                 return;
-            } catch (InterruptedException ignored) {
+            } catch (InterruptedException _) {
                 // Without a stop, the pause goes on.
             }
         }

@@ -37,7 +37,7 @@ public class StopSignal {
     public boolean sleep(Duration time) {
         try {
             return !isStoppedWithin(time);
-        } catch (InterruptedException e) {
+        } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
             return false;
         }

@@ -80,7 +80,7 @@ class BackgroundLoopTest {
 
     @Test
     void pausesAfterAFailure() throws InterruptedException {
-        every(NEVER, step -> {
+        every(NEVER, _ -> {
                     throw new IllegalStateException("failed");
                 })
                 .start();
@@ -90,7 +90,7 @@ class BackgroundLoopTest {
 
     @Test
     void aStopEndsTheInitialDelayAndTheCleanupStillRuns() {
-        every(Duration.ZERO, step -> {}).whenEnded(() -> events.add("ended")).startAfter(NEVER);
+        every(Duration.ZERO, _ -> {}).whenEnded(() -> events.add("ended")).startAfter(NEVER);
         loop.stop();
 
         assertThat(eventsAtEnd()).containsExactly("ended");
@@ -98,7 +98,7 @@ class BackgroundLoopTest {
 
     @Test
     void runsNoStepIfClosedBeforeItsStart() {
-        every(Duration.ZERO, step -> {}).close();
+        every(Duration.ZERO, _ -> {}).close();
         loop.start();
 
         assertThat(eventsAtEnd()).isEmpty();
@@ -107,7 +107,7 @@ class BackgroundLoopTest {
     @Test
     void aStopLetsTheStepFinishUndisturbed() throws InterruptedException {
         Semaphore mayFinish = new Semaphore(0);
-        every(Duration.ZERO, step -> {
+        every(Duration.ZERO, _ -> {
                     mayFinish.acquireUninterruptibly();
                     events.add("interrupted: " + Thread.currentThread().isInterrupted());
                 })
@@ -123,7 +123,7 @@ class BackgroundLoopTest {
 
     @Test
     void closeInterruptsTheStepAndDoesNotReportItsFailure() throws InterruptedException {
-        every(Duration.ZERO, step -> {
+        every(Duration.ZERO, _ -> {
                     try {
                         new Semaphore(0).acquire();
                     } catch (InterruptedException e) {
@@ -165,7 +165,7 @@ class BackgroundLoopTest {
 
     @Test
     void anInterruptWithoutAStopEndsNeitherTheLoopNorItsPause() throws InterruptedException {
-        every(NEVER, step -> Thread.currentThread().interrupt()).start();
+        every(NEVER, _ -> Thread.currentThread().interrupt()).start();
 
         assertThat(eventsAtFirstPause()).containsExactly("step 1");
     }

@@ -107,7 +107,7 @@ final class ContractLoader {
         for (FileName name : names) {
             if (name.event().isEmpty()) {
                 name.nearMiss(byEvent.keySet())
-                        .filter(problem -> !isMentioned(name))
+                        .filter(_ -> !isMentioned(name))
                         .ifPresent(problem -> problems.add(name.path() + ": " + problem));
             }
         }
@@ -139,7 +139,7 @@ final class ContractLoader {
             } catch (InvalidContractException e) {
                 e.problems()
                         .forEach(problem -> problems.add(problem.startsWith(file) ? problem : file + ": " + problem));
-            } catch (StackOverflowError e) {
+            } catch (StackOverflowError _) {
                 problems.add(file + ": the schema is nested too deeply; flatten it");
             } catch (RuntimeException e) {
                 problems.add(

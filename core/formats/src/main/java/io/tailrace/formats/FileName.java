@@ -81,7 +81,7 @@ record FileName(String path, @Nullable Format format) {
         if (!isAtTop()) {
             return versioned(stem())
                     .filter(event -> !covered.contains(event.text()))
-                    .map(event -> "a contract must stand at the top of the directory; move it there, or out of it");
+                    .map(_ -> "a contract must stand at the top of the directory; move it there, or out of it");
         }
         Matcher loose = LOOSELY_VERSIONED.matcher(stem());
         boolean hasVersion = loose.matches();
@@ -92,7 +92,7 @@ record FileName(String path, @Nullable Format format) {
         String version = hasVersion && !loose.group(2).equals("0") ? loose.group(2) : "1";
         String fix = RowName.event(event)
                 .match(
-                        valid -> "rename it to " + event + ".v" + version + format.ending(),
+                        _ -> "rename it to " + event + ".v" + version + format.ending(),
                         problem -> problem + "; rename it");
         return Optional.of(
                 "a contract is named <event>.v<version>%s; %s, or move it to a subdirectory if it only holds shared types"

@@ -25,7 +25,7 @@ final class FileText {
                     .newDecoder()
                     .decode(ByteBuffer.wrap(bytes.array()))
                     .toString();
-        } catch (CharacterCodingException e) {
+        } catch (CharacterCodingException _) {
             throw notText(file);
         }
         // ASCII in UTF-16 or UTF-32 is valid UTF-8, with zeros between the characters.

@@ -177,7 +177,7 @@ final class UnwrittenFields {
             }
             fillCaches(without);
             return Optional.of(isSet(property.valueIn(without)));
-        } catch (IOException | ReflectiveOperationException | RuntimeException e) {
+        } catch (IOException | ReflectiveOperationException | RuntimeException _) {
             return Optional.empty();
         }
     }
@@ -224,7 +224,7 @@ final class UnwrittenFields {
             Object rebuilt = constructor.newInstance(
                     written.stream().map(each -> each.valueIn(owner)).toArray());
             return Objects.deepEquals(property.valueIn(owner), property.valueIn(rebuilt));
-        } catch (ReflectiveOperationException | RuntimeException e) {
+        } catch (ReflectiveOperationException | RuntimeException _) {
             return false;
         }
     }
@@ -237,7 +237,7 @@ final class UnwrittenFields {
     private String jsonOf(Object part) {
         try {
             return writer.write(part);
-        } catch (IOException | RuntimeException e) {
+        } catch (IOException | RuntimeException _) {
             return "";
         }
     }

@@ -44,7 +44,7 @@ record ExistingSlot(
                 """
                 SELECT WHERE pg_catalog.current_setting('synchronous_standby_names') <> ''
                     AND pg_catalog.current_setting('synchronized_standby_slots', true) = ''""",
-                row ->
+                _ ->
                         "rows reach Kafka before the synchronous standby has them, so a failover can undo commits whose events"
                                 + " are published, and their commands then publish them again. Fix: name the standby's physical slot in"
                                 + " synchronized_standby_slots");

@@ -220,7 +220,7 @@ record Migration(Kind kind, int version, String description, Scope part, List<St
     /** Computed before names are filled in, so it is the same in every database. */
     String checksum() {
         String released = RELEASED_CHECKSUMS.get(name());
-        return released == null ? COMPUTED_CHECKSUMS.computeIfAbsent(name(), name -> Sha256.hex(text())) : released;
+        return released == null ? COMPUTED_CHECKSUMS.computeIfAbsent(name(), _ -> Sha256.hex(text())) : released;
     }
 
     String name() {

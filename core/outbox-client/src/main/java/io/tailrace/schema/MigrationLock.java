@@ -106,7 +106,7 @@ final class MigrationLock {
                     progress.accept("%s is waiting for a lock, attempt %d of %d: %s"
                             .formatted(step, attempt, maxAttempts, holders));
                 }
-                SchemaJdbc.list(connection, BACK_OFF, row -> true);
+                SchemaJdbc.list(connection, BACK_OFF, _ -> true);
             }
         }
     }
@@ -151,7 +151,7 @@ final class MigrationLock {
     }
 
     private void callLockFunction(String function) throws SQLException {
-        SchemaJdbc.list(connection, LOCK.formatted(function), row -> true, schema);
+        SchemaJdbc.list(connection, LOCK.formatted(function), _ -> true, schema);
     }
 
     private String describeLockHolders() throws SQLException {

@@ -30,7 +30,7 @@ final class PartitionedOutbox {
                 "SELECT FROM pg_catalog.pg_class WHERE oid = ?::regclass AND relkind = 'r'",
                 tables.qualified(tables.outbox()));
         if (unpartitioned) {
-            new MigrationLock(connection, tables.schema(), MAX_ATTEMPTS, line -> {})
+            new MigrationLock(connection, tables.schema(), MAX_ATTEMPTS, _ -> {})
                     .runWithRetries(
                             "partitioning the outbox", () -> SchemaJdbc.run(connection, sql(tables, ownership)));
         }

@@ -44,7 +44,7 @@ final class SchemaJdbc {
     }
 
     static boolean exists(Connection connection, String sql, Object... parameters) throws SQLException {
-        return !list(connection, sql, row -> true, parameters).isEmpty();
+        return !list(connection, sql, _ -> true, parameters).isEmpty();
     }
 
     /** Executes one or more statements, separated by semicolons. */

@@ -107,7 +107,7 @@ final class UnsignedMessages {
                 progress.accept(
                         "waiting for transactions that may write unsigned messages: " + String.join("; ", open));
             }
-            SchemaJdbc.list(connection, "SELECT pg_catalog.pg_sleep(0.1)", row -> true);
+            SchemaJdbc.list(connection, "SELECT pg_catalog.pg_sleep(0.1)", _ -> true);
             open.retainAll(SchemaJdbc.list(connection, query, row -> row.getString(1)));
         }
     }

@@ -60,7 +60,7 @@ final class ClientTestDatabase {
         return (Connection) Proxy.newProxyInstance(
                 ClientTestDatabase.class.getClassLoader(),
                 new Class<?>[] {Connection.class},
-                (proxy, method, arguments) -> {
+                (_, method, arguments) -> {
                     if (FORBIDDEN.contains(method.getName())) {
                         throw new AssertionError(
                                 method.getName() + " must not be called on the application's connection");

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 
 class RowTypeTest {
     private static final TailraceClient CLIENT =
-            TailraceClient.builder().json(payload -> "{}").build();
+            TailraceClient.builder().json(_ -> "{}").build();
 
     @TailraceEvent(value = "sales.placed", version = 2)
     record Placed(@OrderingKey long order) {}

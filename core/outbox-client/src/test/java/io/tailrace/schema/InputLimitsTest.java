@@ -31,7 +31,7 @@ class InputLimitsTest {
                         Scope.ALL,
                         SchemaTestDatabase.ownership(stack),
                         grants,
-                        line -> {});
+                        _ -> {});
                 assertThat(SchemaTestDatabase.rows(connection, rights)).containsExactly(writes ? "f|t|t" : "t|t|t");
             }
         } finally {

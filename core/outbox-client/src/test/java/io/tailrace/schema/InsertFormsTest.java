@@ -253,8 +253,7 @@ class InsertFormsTest {
         stack.execute("CREATE ROLE " + role(stack) + " LOGIN");
         try (Connection owner = stack.connect()) {
             Grants grants = new Grants(List.of(), List.of(role(stack)));
-            Schema.migrate(
-                    owner, TableNames.DEFAULT, Scope.ALL, SchemaTestDatabase.ownership(stack), grants, line -> {});
+            Schema.migrate(owner, TableNames.DEFAULT, Scope.ALL, SchemaTestDatabase.ownership(stack), grants, _ -> {});
         }
         return DriverManager.getConnection(
                 stack.jdbcUrl().replace("user=postgres", "user=" + role(stack)) + "&reWriteBatchedInserts=true");

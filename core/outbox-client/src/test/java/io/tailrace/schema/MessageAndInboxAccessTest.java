@@ -29,7 +29,7 @@ class MessageAndInboxAccessTest {
                     .hasValueSatisfying(notice -> assertThat(notice).contains("--unsigned-messages refuse"));
 
             // The older snapshot has no key. Its transaction ends only once the call has named it.
-            assertThat(Schema.refuseUnsignedMessages(connection, TableNames.DEFAULT, waiting -> {
+            assertThat(Schema.refuseUnsignedMessages(connection, TableNames.DEFAULT, _ -> {
                         try {
                             SchemaJdbc.run(
                                     older,

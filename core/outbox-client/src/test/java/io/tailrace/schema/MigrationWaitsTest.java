@@ -32,7 +32,7 @@ class MigrationWaitsTest {
         SchemaTestDatabase.runScript(
                 stack, script.substring(0, script.lastIndexOf("BEGIN;", script.indexOf("CREATE PUBLICATION"))));
         try (Connection connection = stack.connect()) {
-            Migrator migrator = new Migrator(connection, TableNames.DEFAULT, Scope.ALL, owner, 1, line -> {});
+            Migrator migrator = new Migrator(connection, TableNames.DEFAULT, Scope.ALL, owner, 1, _ -> {});
             assertReportsBlocker(stack, blocking, () -> migrator.migrate(Grants.NONE));
         }
     }

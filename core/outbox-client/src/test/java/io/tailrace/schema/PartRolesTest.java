@@ -129,7 +129,7 @@ class PartRolesTest {
                     Scope.ALL,
                     SchemaTestDatabase.ownership(stack),
                     insertOnly,
-                    line -> {});
+                    _ -> {});
 
             assertThat(denied(connection, TableNames.DEFAULT, role)).isEmpty();
             assertThat(new RoleGrant(role, RoleGrant.Kind.WRITER).isInPlace(connection, TableNames.DEFAULT, Scope.ALL))

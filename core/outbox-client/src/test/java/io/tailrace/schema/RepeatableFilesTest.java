@@ -70,7 +70,7 @@ class RepeatableFilesTest {
                     writer,
                     "SET search_path = tailrace; LOCK outbox, dated_event, internal_command, delivery, pause IN ROW EXCLUSIVE MODE");
             Migrator migrator = new Migrator(
-                    connection, TableNames.DEFAULT, Scope.ALL, SchemaTestDatabase.ownership(stack), 1, line -> {});
+                    connection, TableNames.DEFAULT, Scope.ALL, SchemaTestDatabase.ownership(stack), 1, _ -> {});
 
             assertThat(migrator.migrate(Grants.NONE).done())
                     .hasSize(files(Migration.Kind.REPEATABLE).size() - 1);

@@ -159,7 +159,7 @@ class RolesTest {
         try (Connection connection = stack.connect()) {
             Grants grants = new Grants(List.of(roles.get(2)), List.of(roles.get(1)));
             Schema.migrate(
-                    connection, TableNames.DEFAULT, Scope.ALL, SchemaTestDatabase.ownership(stack), grants, line -> {});
+                    connection, TableNames.DEFAULT, Scope.ALL, SchemaTestDatabase.ownership(stack), grants, _ -> {});
             String engine = roles.get(3);
             stack.execute(
                     "ALTER ROLE " + engine + " REPLICATION",

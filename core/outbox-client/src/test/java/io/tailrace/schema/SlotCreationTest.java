@@ -26,7 +26,7 @@ class SlotCreationTest {
                 Connection second = DriverManager.getConnection(server.jdbcUrl());
                 Connection other = DriverManager.getConnection(server.jdbcUrl())) {
             Migrator migrator = new Migrator(
-                    migrating, TableNames.DEFAULT, Scope.ALL, new Ownership("shop", "shop", "shop"), 60, line -> {});
+                    migrating, TableNames.DEFAULT, Scope.ALL, new Ownership("shop", "shop", "shop"), 60, _ -> {});
             FutureTask<MigrationReport> migration = new FutureTask<>(() -> migrator.migrate(Grants.NONE));
 
             String firstId = begin(first);

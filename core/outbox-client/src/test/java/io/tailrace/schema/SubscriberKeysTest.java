@@ -111,7 +111,7 @@ class SubscriberKeysTest {
         String twins = "INSERT INTO tailrace.outbox SELECT * FROM tailrace.outbox WHERE ordering_key = 'kept'";
         copy.execute(twins);
         try (Connection connection = copy.connect()) {
-            MigrationLock lock = new MigrationLock(connection, "tailrace", 1, line -> {});
+            MigrationLock lock = new MigrationLock(connection, "tailrace", 1, _ -> {});
             assertThat(SubscriberKeys.dropUnused(connection, TableNames.DEFAULT, lock))
                     .isEmpty();
             unsubscribe();

@@ -44,7 +44,7 @@ class TablesAloneTest {
             try (Connection one = connect(server.jdbcUrlWithPassword("one"), "app");
                     Connection two = connect(server.jdbcUrlWithPassword("two"), "app")) {
                 SchemaJdbc.run(one, SCRIPT);
-                Schema.migrateTables(two, TableNames.DEFAULT, new Ownership("a", "a", "a"), Grants.NONE, line -> {});
+                Schema.migrateTables(two, TableNames.DEFAULT, new Ownership("a", "a", "a"), Grants.NONE, _ -> {});
 
                 for (Connection connection : List.of(one, two)) {
                     SchemaJdbc.run(connection, """

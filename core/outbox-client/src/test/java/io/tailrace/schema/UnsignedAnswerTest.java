@@ -41,7 +41,7 @@ class UnsignedAnswerTest {
             assertThat(
                             accepts
                                     ? Schema.acceptUnsignedMessages(connection, TABLES)
-                                    : Schema.refuseUnsignedMessages(connection, TABLES, line -> {}))
+                                    : Schema.refuseUnsignedMessages(connection, TABLES, _ -> {}))
                     .isTrue();
             assertNotAsked(stack, connection);
             assertThat(UnsignedMessages.areAccepted(connection, TABLES)).isEqualTo(accepts);

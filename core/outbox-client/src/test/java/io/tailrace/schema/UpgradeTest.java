@@ -351,7 +351,7 @@ class UpgradeTest {
             stack.execute("TRUNCATE tailrace.schema_version");
 
             new CopyAdoption(connection, TableNames.DEFAULT, SchemaTestDatabase.ownership(stack))
-                    .restoreHistory(line -> {});
+                    .restoreHistory(_ -> {});
 
             // The query omits the versions that have no file any more, and those without a table, whose work the
             // migration repeats.

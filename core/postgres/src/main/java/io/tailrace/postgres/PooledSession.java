@@ -112,7 +112,7 @@ final class PooledSession implements InvocationHandler {
             if (holder != null) {
                 holder.rollback();
             }
-        } catch (SQLException e) {
+        } catch (SQLException _) {
             // The connection is lost, so its locks are already released.
         }
     }

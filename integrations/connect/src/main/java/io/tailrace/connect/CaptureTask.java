@@ -60,7 +60,7 @@ public final class CaptureTask extends SourceTask {
     public void start(Map<String, String> properties) {
         requireSupportedWorker();
         ProducerSettings producer = ProducerObserver.settingsOf(String.valueOf(properties.get("name")))
-                .filter(settings -> context.transactionContext() != null)
+                .filter(_ -> context.transactionContext() != null)
                 .orElseThrow(
                         () -> new ConnectException(
                                 "Tailrace needs distributed workers with"
@@ -143,7 +143,7 @@ public final class CaptureTask extends SourceTask {
         capture.starter().interrupt();
         try {
             capture.starter().join();
-        } catch (InterruptedException e) {
+        } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
         } finally {
             capture.engine().close();

@@ -77,7 +77,7 @@ public final class ProducerObserver implements ProducerInterceptor<byte[], byte[
             while (unanswered > 0 && deadline - System.nanoTime() > 0) {
                 TimeUnit.NANOSECONDS.timedWait(this, deadline - System.nanoTime());
             }
-        } catch (InterruptedException e) {
+        } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
         }
     }

@@ -28,7 +28,7 @@ public final class ConsoleServlet extends HttpServlet {
 
     /** @param role the role that each user needs, because an application's customers are logged in too */
     public ConsoleServlet(Console console, String role) {
-        this(console, role, request -> Map.of());
+        this(console, role, _ -> Map.of());
     }
 
     /** @param formFields returns hidden fields for each form, such as the application's own CSRF token */

@@ -46,7 +46,7 @@ final class SentForms {
         Map<String, String> fields = new TreeMap<>(request.parameters());
         // An operator may go on typing the reason while the first request is under way.
         fields.remove("why");
-        Form form = forms.computeIfAbsent(Sha256.hex(Ui.address(request.path(), fields)), any -> new Form());
+        Form form = forms.computeIfAbsent(Sha256.hex(Ui.address(request.path(), fields)), _ -> new Form());
         if (forms.size() > MAX_FORMS) {
             forms.remove(forms.keySet().iterator().next());
         }

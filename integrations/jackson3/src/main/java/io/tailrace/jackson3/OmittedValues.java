@@ -27,9 +27,7 @@ final class OmittedValues {
         JsonInclude.Value complete = withAllValues(given);
         return complete.equals(given)
                 ? mapper
-                : mapper.rebuild()
-                        .changeDefaultPropertyInclusion(any -> complete)
-                        .build();
+                : mapper.rebuild().changeDefaultPropertyInclusion(_ -> complete).build();
     }
 
     private static JsonInclude.Value withAllValues(JsonInclude.Value given) {

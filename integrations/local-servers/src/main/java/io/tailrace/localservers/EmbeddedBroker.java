@@ -215,7 +215,7 @@ public final class EmbeddedBroker extends EmbeddedServer {
         stopper.start();
         try {
             stopper.join(TimeUnit.SECONDS.toMillis(STOP_TIMEOUT_SECONDS));
-        } catch (InterruptedException e) {
+        } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
         }
         if (stopper.isAlive()) {
@@ -252,7 +252,7 @@ public final class EmbeddedBroker extends EmbeddedServer {
             inUse = lock.tryLock() == null;
         } catch (OverlappingFileLockException byThisJvm) {
             inUse = true;
-        } catch (IOException e) {
+        } catch (IOException _) {
             // No broker has left the file, or Kafka reports why it cannot be written.
             inUse = false;
         }
@@ -270,7 +270,7 @@ public final class EmbeddedBroker extends EmbeddedServer {
     private KafkaRaftServer startWithoutExit(KafkaConfig config) {
         synchronized (EmbeddedBroker.class) {
             CompletableFuture<KafkaRaftServer> outcome = new CompletableFuture<>();
-            Exit.Procedure failStartup = (status, message) -> {
+            Exit.Procedure failStartup = (status, _) -> {
                 IllegalStateException reason = new IllegalStateException(
                         "the broker exited with status " + status + "; see its log for the cause");
                 outcome.completeExceptionally(reason);

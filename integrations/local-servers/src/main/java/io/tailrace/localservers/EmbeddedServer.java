@@ -109,7 +109,7 @@ public abstract class EmbeddedServer implements AutoCloseable {
         }
         try {
             Runtime.getRuntime().removeShutdownHook(exitHook);
-        } catch (IllegalStateException e) {
+        } catch (IllegalStateException _) {
             // The JVM is already running its hooks.
         }
     }

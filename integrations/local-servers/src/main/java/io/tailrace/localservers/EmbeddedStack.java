@@ -25,7 +25,7 @@ public record EmbeddedStack(EmbeddedPostgres postgres, EmbeddedBroker broker) im
 
     /** Starts both. If one fails to start, the other is closed. */
     public static EmbeddedStack start(EmbeddedPostgres.Builder postgres, EmbeddedBroker.Builder broker) {
-        return start(postgres::start, broker, started -> {});
+        return start(postgres::start, broker, _ -> {});
     }
 
     /**
@@ -68,7 +68,7 @@ public record EmbeddedStack(EmbeddedPostgres postgres, EmbeddedBroker broker) im
         if (kafka != null) {
             kafka.close();
         }
-        prepared.handle((done, failure) -> true).join();
+        prepared.handle((_, _) -> true).join();
         if (database.isDone()) {
             database.join().close();
         }

@@ -62,7 +62,7 @@ public final class LocalPorts {
         try {
             bindOnce(port);
             return true;
-        } catch (IOException e) {
+        } catch (IOException _) {
             return false;
         }
     }

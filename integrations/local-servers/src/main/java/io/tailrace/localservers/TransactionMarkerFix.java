@@ -56,7 +56,7 @@ final class TransactionMarkerFix {
         Object sender = field(coordinator, "txnMarkerChannelManager").get(coordinator);
         Field field = field(sender, "metadataCache");
         MetadataCache cache = (MetadataCache) field.get(sender);
-        InvocationHandler handler = (proxy, method, arguments) -> {
+        InvocationHandler handler = (_, method, arguments) -> {
             Object result = method.invoke(cache, arguments);
             boolean lacksLeader = method.getName().equals("getPartitionLeaderEndpoint")
                     && Optional.empty().equals(result)

@@ -65,7 +65,7 @@ class BootMigrationTest {
         @Bean
         @Lazy(false)
         InitializingBean writer(TailraceTemplate tailrace, TransactionTemplate transactions) {
-            return () -> transactions.executeWithoutResult(status -> tailrace.publish(Event.of("shop.started")));
+            return () -> transactions.executeWithoutResult(_ -> tailrace.publish(Event.of("shop.started")));
         }
     }
 

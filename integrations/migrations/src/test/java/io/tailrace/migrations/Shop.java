@@ -172,7 +172,7 @@ final class Shop {
     }
 
     List<String> query(String sql) {
-        return as(owner).query(sql, (row, number) -> row.getString(1));
+        return as(owner).query(sql, (row, _) -> row.getString(1));
     }
 
     /** Returns the names of the events that an engine would read from the slot. */

@@ -82,7 +82,7 @@ public final class OpenTelemetryTracing implements Tracing {
         public Optional<W3cContext> context() {
             Map<String, String> headers = new HashMap<>();
             W3CTraceContextPropagator.getInstance()
-                    .inject(Context.root().with(span), headers, (carrier, name, value) -> headers.put(name, value));
+                    .inject(Context.root().with(span), headers, (_, name, value) -> headers.put(name, value));
             return W3cContext.parse(headers.get(W3cContext.TRACEPARENT), headers.get(W3cContext.TRACESTATE));
         }
 

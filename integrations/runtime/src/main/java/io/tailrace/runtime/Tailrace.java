@@ -122,7 +122,7 @@ public final class Tailrace implements AutoCloseable {
     private void awaitClose() {
         try {
             stopped.awaitStop();
-        } catch (InterruptedException e) {
+        } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
         }
     }
@@ -134,7 +134,7 @@ public final class Tailrace implements AutoCloseable {
 
     /** Reads a YAML file. Its routes are reloaded when it changes. */
     public static Builder builder(Path file) {
-        return builder(file, root -> {});
+        return builder(file, _ -> {});
     }
 
     /** Reads a YAML file and lets the application add settings, such as its connections. */
@@ -148,7 +148,7 @@ public final class Tailrace implements AutoCloseable {
     }
 
     public static Builder builder(TailraceConfig config) {
-        return new Builder(config, null, root -> {});
+        return new Builder(config, null, _ -> {});
     }
 
     /** Returns a client for the tables of the first source. */

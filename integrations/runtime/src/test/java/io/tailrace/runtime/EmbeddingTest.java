@@ -66,7 +66,7 @@ class EmbeddingTest {
         Tailrace.Builder builder = Tailrace.builder(properties(stack, state))
                 .parts(PartType.values())
                 .meterRegistry(registry)
-                .handlers(Handlers.of(CommandHandler.of("count", Integer.class, (number, command) -> {
+                .handlers(Handlers.of(CommandHandler.of("count", Integer.class, (number, _) -> {
                     handled.add(number);
                     return Result.success();
                 })));
@@ -106,7 +106,7 @@ class EmbeddingTest {
         var handled = new CompletableFuture<Integer>();
         Tailrace.Builder builder = Tailrace.builder(properties(stack, state))
                 .parts(PartType.values())
-                .handlers(Handlers.of(CommandHandler.of("count", Integer.class, (number, command) -> {
+                .handlers(Handlers.of(CommandHandler.of("count", Integer.class, (number, _) -> {
                     handled.complete(number);
                     return Result.success();
                 })));

@@ -115,8 +115,8 @@ final class Rows {
     /** Takes rows out of the order of their keys, so that they block no others. */
     void removePlaces(Connection connection, Collection<UUID> ids) throws SQLException {
         String sql = "UPDATE %s SET place = NULL WHERE %s = ANY (?) RETURNING 1";
-        list(connection, sql.formatted(commands, "id"), row -> true, array(connection, ids));
-        list(connection, sql.formatted(inbox, "event_id"), row -> true, array(connection, ids));
+        list(connection, sql.formatted(commands, "id"), _ -> true, array(connection, ids));
+        list(connection, sql.formatted(inbox, "event_id"), _ -> true, array(connection, ids));
     }
 
     private static Array array(Connection connection, Collection<UUID> ids) throws SQLException {
@@ -193,9 +193,9 @@ final class Rows {
     void shiftDueTimes(Connection connection, Due due, Duration by) throws SQLException {
         long micros = ChronoUnit.MICROS.between(Instant.EPOCH, Instant.EPOCH.plus(by));
         if (due.isCommand()) {
-            list(connection, SHIFT_DUE_TIMES.formatted(commands), row -> true, micros, micros, due.id());
+            list(connection, SHIFT_DUE_TIMES.formatted(commands), _ -> true, micros, micros, due.id());
         } else {
-            list(connection, SHIFT_RETRY_TIME.formatted(inbox), row -> true, micros, due.channel(), due.id());
+            list(connection, SHIFT_RETRY_TIME.formatted(inbox), _ -> true, micros, due.channel(), due.id());
         }
     }
 
@@ -208,7 +208,7 @@ final class Rows {
         list(
                 connection,
                 REDATE_ON_DEAD.formatted(commands),
-                row -> true,
+                _ -> true,
                 due.atOffset(ZoneOffset.UTC),
                 dead.toString(),
                 started.atOffset(ZoneOffset.UTC));
@@ -231,7 +231,7 @@ final class Rows {
 
     /** Changes a setting until the transaction ends. */
     static void setLocal(Connection connection, String name, String value) throws SQLException {
-        list(connection, "SELECT pg_catalog.set_config(?, ?, true)", row -> true, name, value);
+        list(connection, "SELECT pg_catalog.set_config(?, ?, true)", _ -> true, name, value);
     }
 
     static <T> List<T> list(Connection connection, String sql, ResultMapper<T> reader, @Nullable Object... parameters)

@@ -159,7 +159,7 @@ final class TestRowRunner {
                 clock,
                 () -> NO_JITTER);
         return new SingleRowRunner(
-                channel, new HandlerInvoker(channel, guard, (name, time) -> {}), DeferredConstraints::check);
+                channel, new HandlerInvoker(channel, guard, (_, _) -> {}), DeferredConstraints::check);
     }
 
     private ClaimRequest claimRequest(Rows.Due row) throws SQLException {

@@ -94,7 +94,7 @@ final class TestSchedules {
                 .build()
                 .commands()
                 .schedule(connection, command, occurrence.dueAt());
-        inserted.computeIfAbsent(schedule.name(), any -> new ArrayList<>()).add(id);
+        inserted.computeIfAbsent(schedule.name(), _ -> new ArrayList<>()).add(id);
         return id;
     }
 

@@ -37,7 +37,7 @@ class ContractCheckTest {
             Ownership ownership = Ownership.of(new Namespace(stack.namespace()), stack.database());
             Schema.migrate(connection, TableNames.DEFAULT, Scope.ALL, ownership);
             connection.setAutoCommit(false);
-            Handlers handlers = Handlers.of(CommandHandler.of("pay", Object.class, (any, command) -> {
+            Handlers handlers = Handlers.of(CommandHandler.of("pay", Object.class, (_, command) -> {
                 insert(command.connection(), "(event_name, payload) VALUES ('sales.paid', '{\"cents\": \"hidden\"}')");
                 return Result.success();
             }));

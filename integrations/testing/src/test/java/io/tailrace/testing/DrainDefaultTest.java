@@ -60,8 +60,8 @@ class DrainDefaultTest {
     private static TailraceTesting.Builder builder(Connection connection, Object... owners) {
         return TailraceTesting.builder(connection)
                 .handlers(Handlers.builder()
-                        .add(CommandHandler.of("remind", Integer.class, (n, command) -> Result.success()))
-                        .add(EventHandler.of("billing", "sales.*", Integer.class, (n, event) -> Result.success()))
+                        .add(CommandHandler.of("remind", Integer.class, (_, _) -> Result.success()))
+                        .add(EventHandler.of("billing", "sales.*", Integer.class, (_, _) -> Result.success()))
                         .addMethods(owners)
                         .build());
     }

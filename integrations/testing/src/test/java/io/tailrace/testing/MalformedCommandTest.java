@@ -30,8 +30,7 @@ class MalformedCommandTest {
             stack.execute("INSERT INTO tailrace.internal_command (command_name, payload, headers)"
                     + " VALUES ('bill', '{}', '{\"ce_id\": \"mine\"}')");
             connection.setAutoCommit(false);
-            Handlers handlers =
-                    Handlers.of(CommandHandler.of("bill", Object.class, (any, command) -> Result.success()));
+            Handlers handlers = Handlers.of(CommandHandler.of("bill", Object.class, (_, _) -> Result.success()));
             TailraceTesting testing = TailraceTesting.on(connection, handlers);
 
             assertThat(testing.run(testing.scheduled().only().id()).reason()).contains(Reason.MALFORMED);
@@ -48,7 +47,7 @@ class MalformedCommandTest {
                     VALUES ('bill', '{}', 'null'), ('bill', '{}', '{"request": null, "total": 1.50}')""");
             connection.setAutoCommit(false);
             List<Map<String, String>> seen = new ArrayList<>();
-            Handlers handlers = Handlers.of(CommandHandler.of("bill", Object.class, (any, command) -> {
+            Handlers handlers = Handlers.of(CommandHandler.of("bill", Object.class, (_, command) -> {
                 seen.add(command.headers());
                 return Result.success();
             }));

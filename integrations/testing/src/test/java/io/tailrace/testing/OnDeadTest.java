@@ -32,8 +32,8 @@ class OnDeadTest {
         stack.startFrom(SchemaUpdate.of("template").withoutSlot()::run);
         List<ExportFailed> failures = new ArrayList<>();
         Handlers handlers = Handlers.of(
-                CommandHandler.of("export", Object.class, (any, command) -> Result.failure("no disk")),
-                CommandHandler.of("export-failed", ExportFailed.class, (failure, command) -> {
+                CommandHandler.of("export", Object.class, (_, _) -> Result.failure("no disk")),
+                CommandHandler.of("export-failed", ExportFailed.class, (failure, _) -> {
                     failures.add(failure);
                     return Result.success();
                 }));

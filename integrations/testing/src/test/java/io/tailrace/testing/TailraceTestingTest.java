@@ -212,7 +212,7 @@ class TailraceTestingTest {
         CLIENT.commands().schedule(connection, job("tick", null, 0));
         assertThat(tailrace.drain()).isEmpty();
         UUID id = tailrace.atClock(here -> CLIENT.commands().schedule(here, job("tick", null, 0), Duration.ZERO));
-        assertThatThrownBy(() -> tailrace.atClock(here -> {
+        assertThatThrownBy(() -> tailrace.atClock(_ -> {
                     throw new IllegalStateException("mine");
                 }))
                 .hasMessage("mine");
@@ -267,10 +267,8 @@ class TailraceTestingTest {
     void outcomesMatchThoseOfExecutor() throws Exception {
         TailraceTesting[] kit = new TailraceTesting[1];
         Handlers handlers = Handlers.of(
-                handler(
-                        "snooze",
-                        command -> Result.snooze(kit[0].clock().instant().plus(Duration.ofMinutes(3)))),
-                handler("away", command -> Result.unavailable("the bank", Duration.ofMinutes(1))),
+                handler("snooze", _ -> Result.snooze(kit[0].clock().instant().plus(Duration.ofMinutes(3)))),
+                handler("away", _ -> Result.unavailable("the bank", Duration.ofMinutes(1))),
                 handler("broken-sql", command -> {
                     try (Statement statement = command.connection().createStatement()) {
                         statement.execute("SELECT 1/0");
@@ -288,7 +286,7 @@ class TailraceTestingTest {
                 CommandHandler.of(
                         "typed",
                         Job.class,
-                        (job, command) ->
+                        (_, command) ->
                                 command.origin().userId() == null ? Result.failure("nobody") : Result.success()));
         TailraceTesting tailrace = TailraceTesting.builder(connection)
                 .handlers(handlers)

@@ -50,7 +50,7 @@ class TestInboundTest {
         connection.setAutoCommit(false);
         Handlers.Builder handlers = Handlers.builder();
         for (String subscription : List.of("billing", "buying")) {
-            handlers.add(EventHandler.of(subscription, "stock.*", Object.class, (any, event) -> {
+            handlers.add(EventHandler.of(subscription, "stock.*", Object.class, (_, event) -> {
                 event.outbox()
                         .publish(event.connection(), Event.of("shop.noted").id(event.derivedId("note")));
                 return Result.success();

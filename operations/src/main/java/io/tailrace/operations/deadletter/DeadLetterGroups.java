@@ -40,7 +40,7 @@ public final class DeadLetterGroups {
     void add(DeadLetter letter, LetterFields fields) {
         Instant failure = fields.lastFailure();
         Tally tally = tallies.computeIfAbsent(
-                new Cause(fields.name(), fields.reason(), fields.errorId()), any -> new Tally(letter, failure));
+                new Cause(fields.name(), fields.reason(), fields.errorId()), _ -> new Tally(letter, failure));
         tally.count++;
         if (failure.isBefore(tally.first)) {
             tally.first = failure;

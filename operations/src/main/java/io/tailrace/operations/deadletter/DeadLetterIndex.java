@@ -61,7 +61,7 @@ public final class DeadLetterIndex {
         }
         try {
             topic.catchUp(timeout, this::clear, this::add);
-        } catch (BudgetExceeded e) {
+        } catch (BudgetExceeded _) {
             clear();
             retryAt = clock.instant().plus(RETRY_DELAY);
             return Optional.empty();
@@ -70,7 +70,7 @@ public final class DeadLetterIndex {
             return Optional.of(listed);
         }
         if (sorted.isEmpty()) {
-            sortAgain(any -> true);
+            sortAgain(_ -> true);
         } else if (!changedRows.isEmpty()) {
             sortAgain(each -> changedRows.contains(each.letter().rowId()));
         }

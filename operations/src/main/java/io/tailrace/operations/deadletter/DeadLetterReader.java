@@ -70,11 +70,11 @@ public final class DeadLetterReader {
         Predicate<DeadLetter> matcher = filter.matcher();
         Set<Position> selected =
                 new HashSet<>(read(letter -> Optional.of(new Position(letter.partition(), letter.offset()))
-                                .filter(any -> matcher.test(letter)))
-                        .live((position, key) -> position));
+                                .filter(_ -> matcher.test(letter)))
+                        .live((position, _) -> position));
         DeadLetterSummarizer summarizer = new DeadLetterSummarizer();
         DeadLetterGroups groups = new DeadLetterGroups();
-        topic.scan(partition -> true, TopicScanner.READ_TIMEOUT, record -> {
+        topic.scan(_ -> true, TopicScanner.READ_TIMEOUT, record -> {
             if (selected.contains(new Position(record.partition(), record.offset()))) {
                 DeadLetter letter = summarizer.summarize(DeadLetter.of(channel, LatestRecord.of(record)));
                 groups.add(letter, letter);
@@ -86,7 +86,7 @@ public final class DeadLetterReader {
     /** Fetches the complete records, by letter id. Omits those that compaction has removed since the listing. */
     public Map<String, DeadLetter> fetch(RecordFetcher fetcher, List<DeadLetter> summaries) {
         Map<Integer, SortedSet<Long>> offsets = new HashMap<>();
-        summaries.forEach(summary -> offsets.computeIfAbsent(summary.partition(), partition -> new TreeSet<>())
+        summaries.forEach(summary -> offsets.computeIfAbsent(summary.partition(), _ -> new TreeSet<>())
                 .add(summary.offset()));
         return offsets.entrySet().stream()
                 .flatMap(partition -> fetcher.fetch(partition.getKey(), partition.getValue()).stream())
@@ -105,11 +105,11 @@ public final class DeadLetterReader {
                 .orElseGet(() -> new Snapshot(
                         select(scan(filter), filter),
                         Set.copyOf(
-                                read(letter -> Optional.of(letter.letterId())).live((id, key) -> id))));
+                                read(letter -> Optional.of(letter.letterId())).live((id, _) -> id))));
     }
 
     public Set<String> rowIds() {
-        return Set.copyOf(read(letter -> Optional.of(true)).live((any, key) -> DeadLetterIds.rowId(key)));
+        return Set.copyOf(read(_ -> Optional.of(true)).live((_, key) -> DeadLetterIds.rowId(key)));
     }
 
     /** Returns the selected dead letters whose last failure and record timestamp are both before the given time. */
@@ -118,7 +118,7 @@ public final class DeadLetterReader {
         DeadLetterLog<String> old =
                 read(letter -> Optional.of(letter).filter(isOld).map(DeadLetter::letterId));
         // The limit applies after the read: letters that were removed stay in the topic until it is compacted.
-        Set<String> ids = old.live((id, key) -> id).stream().limit(MAX_EXPIRED).collect(Collectors.toSet());
+        Set<String> ids = old.live((id, _) -> id).stream().limit(MAX_EXPIRED).collect(Collectors.toSet());
         return ids.isEmpty()
                 ? List.of()
                 : listWithoutPayloads(DeadLetterFilter.ofRows(ids)).stream()

@@ -176,10 +176,10 @@ public final class DeadLetterSurvey {
                                 .partitions()
                                 .forEach(each ->
                                         channel.partitions.add(new TopicPartition(channel.topic, each.partition())));
-                    } catch (UnknownTopicOrPartitionException e) {
+                    } catch (UnknownTopicOrPartitionException _) {
                         channel.failure =
                                 new UnknownTopicOrPartitionException("topic " + channel.topic + " is missing");
-                    } catch (TopicAuthorizationException e) {
+                    } catch (TopicAuthorizationException _) {
                         channel.failure = new TopicAuthorizationException(Set.of(channel.topic));
                     }
                 }
@@ -245,7 +245,7 @@ public final class DeadLetterSurvey {
             until.keySet().retainAll(from.keySet());
             Duration timeout = ClientSettings.callTimeout(kafka, TIMEOUT);
             ScanResult result = scanner.scan(
-                    from, until, ScanLimit.idle(timeout), any -> window > FIRST_WINDOW && isSpent(), record -> {
+                    from, until, ScanLimit.idle(timeout), _ -> window > FIRST_WINDOW && isSpent(), record -> {
                         spend(record);
                         Objects.requireNonNull(logs.get(record.topic())).add(record);
                     });

@@ -31,7 +31,7 @@ public record ErrorPattern(String errorClass, String message) {
 
     /** The pattern of earlier releases. It must not change, because scripts and stored replays have its ids. */
     static ErrorPattern ofOutermost(DeadLetter letter) {
-        return masked(letter.errorClass(), letter.errorSummary(), word -> false, false);
+        return masked(letter.errorClass(), letter.errorSummary(), _ -> false, false);
     }
 
     /** Returns the ids that a failure with an HTTP status had while neither status nor excerpt set it apart. */
@@ -46,7 +46,7 @@ public record ErrorPattern(String errorClass, String message) {
         Matcher head = BEFORE_EXCERPT.matcher(cause.message());
         if (head.lookingAt()) {
             former.add(masked(rootClass, head.group(), GeneratedIds::isId, false));
-            former.add(masked(letter.errorClass(), head.group(), word -> false, false));
+            former.add(masked(letter.errorClass(), head.group(), _ -> false, false));
         }
         return former.stream().map(ErrorPattern::id).toList();
     }

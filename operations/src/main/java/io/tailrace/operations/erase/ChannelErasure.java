@@ -55,7 +55,7 @@ final class ChannelErasure {
 
     /** The first step, which erases the rows that could run. One that has died meanwhile is left to the next round. */
     void eraseLive(Connection connection) throws SQLException {
-        erase(connection, row -> row.state().isLive(), row -> mustStay(row, any -> true));
+        erase(connection, row -> row.state().isLive(), row -> mustStay(row, _ -> true));
     }
 
     /** Replaces both steps if the rows are only a slice. It erases those that no other row's order depends on. */

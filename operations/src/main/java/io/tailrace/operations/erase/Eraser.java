@@ -107,7 +107,7 @@ public final class Eraser {
         refuseFor(Prerequisites.missing(config));
 
         AtomicLong seen = new AtomicLong();
-        Predicate<UUID> fits = any -> seen.incrementAndGet() <= maxRows;
+        Predicate<UUID> fits = _ -> seen.incrementAndGet() <= maxRows;
         events.readTopics(fits);
         this.survey = new Survey(config, request, deadLetters, events, fits, progress);
         this.found = seen.get() <= maxRows ? survey.counts() : countInSlices((int) (seen.get() / maxRows) + 1);
@@ -144,8 +144,8 @@ public final class Eraser {
 
     private void lookAtAll() {
         releaseSurvey();
-        events.readTopics(any -> true);
-        survey = new Survey(config, request, deadLetters, events, any -> true, progress);
+        events.readTopics(_ -> true);
+        survey = new Survey(config, request, deadLetters, events, _ -> true, progress);
     }
 
     /** The rows of two surveys need not fit the heap together. */

@@ -48,8 +48,8 @@ public record ErasureTarget(Optional<String> tenant, Optional<String> key, List<
     /** Returns an SQL condition that is never NULL. Its parameters must be the statement's first. */
     String condition(String nameColumn) {
         StringJoiner condition = new StringJoiner(" AND ", "((", ") IS TRUE)");
-        tenant.ifPresent(any -> condition.add("tenant_id = ?"));
-        key.ifPresent(any -> condition.add("ordering_key = ?"));
+        tenant.ifPresent(_ -> condition.add("tenant_id = ?"));
+        key.ifPresent(_ -> condition.add("ordering_key = ?"));
         if (!names.isEmpty()) {
             condition.add(nameColumn + " LIKE ANY (?::text[])");
         }

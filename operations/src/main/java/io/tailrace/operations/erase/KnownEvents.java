@@ -59,7 +59,7 @@ final class KnownEvents {
 
     void add(String source, Event event) {
         hasNewEvents |=
-                events.computeIfAbsent(source, any -> new LinkedHashSet<>()).add(event);
+                events.computeIfAbsent(source, _ -> new LinkedHashSet<>()).add(event);
     }
 
     /** Adds the events that have reached the topics since the last call. */
@@ -113,7 +113,7 @@ final class KnownEvents {
 
     /** The ids that an event outside the target has too. The caller may add some. */
     Set<UUID> sharedIds(String source) {
-        return shared.computeIfAbsent(source, any -> new HashSet<>());
+        return shared.computeIfAbsent(source, _ -> new HashSet<>());
     }
 
     /** The destinations that ACLs or an outage have hidden. */
@@ -155,7 +155,7 @@ final class KnownEvents {
             Map<TopicPartition, Long> ends = scanner.endOffsets(scanner.partitionsIfAny(topic));
             readRanges(scanner, starts, ends, reader);
             return ends;
-        } catch (AuthorizationException | TimeoutException e) {
+        } catch (AuthorizationException | TimeoutException _) {
             unreadable.add(topic);
             return Map.of();
         }

@@ -64,7 +64,7 @@ record PartsWait(TailraceConfig config, StopSignal stop) {
             while (true) {
                 Optional<GroupProgress.Unread> unread = GroupProgress.read(
                                 admin, config.namespace().routerApplicationId())
-                        .firstUnread(scanner, ends, ScanLimit.total(READ_TIMEOUT), any -> true);
+                        .firstUnread(scanner, ends, ScanLimit.total(READ_TIMEOUT), _ -> true);
                 if (unread.isEmpty() || deadline.isExpired() || !stop.sleep(POLL_INTERVAL)) {
                     return unread;
                 }

@@ -174,9 +174,9 @@ public record RemainingCopies(String topic, boolean hasPayloads, Bound bound, Op
                     .filter(entry -> entry.value() != null)
                     .forEach(entry -> settings.put(entry.name(), entry.value()));
             return Optional.of(settings);
-        } catch (UnknownTopicOrPartitionException e) {
+        } catch (UnknownTopicOrPartitionException _) {
             return Optional.empty();
-        } catch (AuthorizationException e) {
+        } catch (AuthorizationException _) {
             return Optional.of(settings);
         }
     }

@@ -163,7 +163,7 @@ final class Round {
         letters.stream()
                 .filter(letter -> !cleared.contains(letter.letterId()))
                 .forEach(letter -> keptLetters
-                        .computeIfAbsent(channel, any -> new HashSet<>())
+                        .computeIfAbsent(channel, _ -> new HashSet<>())
                         .add(letter.rowId()));
     }
 

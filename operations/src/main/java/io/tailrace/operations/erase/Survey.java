@@ -97,7 +97,7 @@ final class Survey {
             sources.add(new OperatorDatabase(source.source())
                     .read("finding the rows to erase", connection -> readSource(connection, source, outbox)));
         }
-        letters.replaceAll((channel, all) -> all.stream().filter(this::select).toList());
+        letters.replaceAll((_, all) -> all.stream().filter(this::select).toList());
     }
 
     /** Whether a round would find nothing to change. */
@@ -106,7 +106,7 @@ final class Survey {
     }
 
     ErasureCounts counts() {
-        return counts(any -> true);
+        return counts(_ -> true);
     }
 
     /** Counts only the dead letters of these row ids, so that the counts of all slices add up. */

@@ -49,12 +49,12 @@ record WaitingRows(List<Lane> lanes) {
         progress.begin("reading the router's lanes");
         LaneView<Waiting> view = new LaneView<>(
                 StoredValues::changelogKey,
-                (lane, place) -> sources.isEmpty() || sources.contains(lane.source()),
+                (lane, _) -> sources.isEmpty() || sources.contains(lane.source()),
                 record -> decode(record, target),
                 Integer.MAX_VALUE);
         try {
             new CompactedTopicReader(config.kafka(), StoredRowPrefix.changelog(config.namespace()))
-                    .scan(partition -> true, TopicScanner.READ_TIMEOUT, record -> {
+                    .scan(_ -> true, TopicScanner.READ_TIMEOUT, record -> {
                         view.apply(record);
                         progress.add(1);
                     });

@@ -123,7 +123,7 @@ final class HistoryFold {
         }
         lastReports.put(report.reporter(), LastReport.of(report));
         report.incidents().forEach(incident -> addIncident(report.reporter(), incident, false));
-        intervals.computeIfPresent(Resolution.floor(report.from(), step), (start, interval) -> count(interval, report));
+        intervals.computeIfPresent(Resolution.floor(report.from(), step), (_, interval) -> count(interval, report));
         if (needsDetails()) {
             rates.add(report);
         }

@@ -126,7 +126,7 @@ public final class HistoryReader {
                             now,
                             record -> ReportCodec.decode(record.value())
                                     .filter(summary -> summary.from().isBefore(fold.horizon()))
-                                    .ifPresent(summary -> latest.accumulate(record.timestamp())));
+                                    .ifPresent(_ -> latest.accumulate(record.timestamp())));
         }
         return Instant.ofEpochMilli(latest.get());
     }

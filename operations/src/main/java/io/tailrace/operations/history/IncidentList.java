@@ -40,7 +40,7 @@ final class IncidentList {
         if (added.until().isBefore(window.since()) || !added.since().isBefore(window.until())) {
             return;
         }
-        List<IncidentEntry> entries = byKind.computeIfAbsent(added.kind(), any -> new ArrayList<>());
+        List<IncidentEntry> entries = byKind.computeIfAbsent(added.kind(), _ -> new ArrayList<>());
         IncidentEntry joined = added;
         for (Iterator<IncidentEntry> each = entries.iterator(); each.hasNext(); ) {
             IncidentEntry known = each.next();

@@ -46,12 +46,12 @@ public final class Rates {
 
     /** Events and commands that the engines read from the WAL. */
     public OptionalDouble captured() {
-        return rate(Reporter.ENGINE, any -> true);
+        return rate(Reporter.ENGINE, _ -> true);
     }
 
     /** Events that the routers delivered, and due commands that they dispatched. */
     public OptionalDouble routed() {
-        return rate(Reporter.ROUTER, any -> true);
+        return rate(Reporter.ROUTER, _ -> true);
     }
 
     /** Commands that fell due, and that the routers dispatched to the executors. */

@@ -33,9 +33,9 @@ record GroupTakeover(Admin admin, String group, List<SenderTopic> topics) {
                             .partitionsToOffsetAndMetadata());
             requireStopped();
             return check(committed);
-        } catch (GroupIdNotFoundException e) {
+        } catch (GroupIdNotFoundException _) {
             throw noOffsets();
-        } catch (GroupAuthorizationException e) {
+        } catch (GroupAuthorizationException _) {
             throw new StartRefused(
                     "Kafka hides the consumer group %s. Grant your user Describe on that group".formatted(group));
         }

@@ -123,7 +123,7 @@ public final class InboundTopics {
             Condition pace = lag.oldest().compareTo(maxAge) > 0 ? Condition.BEHIND : Condition.READING;
             return waitsFor.map(cause -> new Found(Condition.WAITING, Optional.of(lag), cause))
                     .orElse(new Found(stored.isEmpty() ? Condition.NOT_BEGUN : pace, Optional.of(lag), ""));
-        } catch (AuthorizationException e) {
+        } catch (AuthorizationException _) {
             return new Found(Condition.FORBIDDEN);
         } catch (InterruptException e) {
             throw e;
@@ -139,7 +139,7 @@ public final class InboundTopics {
         topic.own(stored)
                 .forEach((partition, position) -> from.computeIfPresent(
                         new TopicPartition(topic.name(), partition),
-                        (any, start) -> Math.max(start, position.nextOffset())));
+                        (_, start) -> Math.max(start, position.nextOffset())));
         Map<TopicPartition, Long> ends = new HashMap<>(topic.ends());
         ends.entrySet().removeIf(end -> from.getOrDefault(end.getKey(), 0L) >= end.getValue());
         from.keySet().retainAll(ends.keySet());

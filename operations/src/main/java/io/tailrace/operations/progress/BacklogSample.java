@@ -43,7 +43,7 @@ final class BacklogSample {
         sampledUpTo = record.offset() + 1;
         Headers headers = KafkaHeaders.fromKafka(record.headers());
         boolean isRow = isRow(record, headers);
-        front.add(record, Optional.of(headers).filter(any -> isRow));
+        front.add(record, Optional.of(headers).filter(_ -> isRow));
         if (!isRow) {
             return;
         }

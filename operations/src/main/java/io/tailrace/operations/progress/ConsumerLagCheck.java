@@ -113,7 +113,7 @@ public final class ConsumerLagCheck {
         }
         try (TopicScanner scanner = new TopicScanner(config.kafka(), Map.of())) {
             Optional<GroupProgress.Unread> lag =
-                    progress.firstUnread(scanner, target, ScanLimit.total(READ_TIMEOUT), any -> true);
+                    progress.firstUnread(scanner, target, ScanLimit.total(READ_TIMEOUT), _ -> true);
             if (lag.isPresent()) {
                 return LagResult.lagging("the %s is lagging on %s at offset %d"
                         .formatted(
@@ -149,7 +149,7 @@ public final class ConsumerLagCheck {
                             .flatMap(OperatorDatabase::parseUuid)
                             .ifPresent(ids::add);
                 }
-            } catch (TimeoutException e) {
+            } catch (TimeoutException _) {
                 return Optional.empty();
             }
         }

@@ -197,7 +197,7 @@ public record KafkaProgress(
             Collection<MemberDescription> members = members(described, id);
             GroupProgress progress =
                     GroupProgress.read(admin, id).only(isRead(members).or(inputs::contains));
-            return group(members, progress, progress.including(inputs).backlog(scanner, limit()), any -> true);
+            return group(members, progress, progress.including(inputs).backlog(scanner, limit()), _ -> true);
         }
 
         private Group subscription(
@@ -392,7 +392,7 @@ public record KafkaProgress(
             try {
                 return AdminCalls.await(Objects.requireNonNull(described.get(id)))
                         .members();
-            } catch (GroupIdNotFoundException e) {
+            } catch (GroupIdNotFoundException _) {
                 return List.of();
             }
         }

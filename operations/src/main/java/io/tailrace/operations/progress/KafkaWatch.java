@@ -128,7 +128,7 @@ public final class KafkaWatch implements AutoCloseable {
 
     /** Returns the {@link TopicRisks} that upkeep has found last. */
     public List<String> storedTopicRisks() {
-        return call(admin -> TopicRisks.stored(config.with(kafka)));
+        return call(_ -> TopicRisks.stored(config.with(kafka)));
     }
 
     /**

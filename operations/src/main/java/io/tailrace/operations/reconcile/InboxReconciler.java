@@ -283,7 +283,7 @@ final class InboxReconciler {
      */
     private Predicate<Event> refusalsWithoutLetter() {
         if (!new TopicLosses(config).wasEverLost(Topics.EVENTS)) {
-            return event -> false;
+            return _ -> false;
         }
         Contracts contracts = config.contracts().contracts();
         return event -> event.content().violates(contracts);

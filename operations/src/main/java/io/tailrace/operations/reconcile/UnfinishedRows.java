@@ -42,7 +42,7 @@ final class UnfinishedRows {
                 Map<String, UnfinishedRows> channels = new HashMap<>();
                 ResultSet row = statement.executeQuery();
                 while (row.next()) {
-                    UnfinishedRows rows = channels.computeIfAbsent(row.getString(3), any -> new UnfinishedRows());
+                    UnfinishedRows rows = channels.computeIfAbsent(row.getString(3), _ -> new UnfinishedRows());
                     rows.ids.add(row.getObject(1, UUID.class));
                     rows.dead += "DEAD".equals(row.getString(2)) ? 1 : 0;
                 }

@@ -205,7 +205,7 @@ public final class SubscriptionRenamer {
     private void requireRowsOfWaitingEvents() {
         LaneView<Optional<UUID>> lanes = new LaneView<>(
                 StoredValues::changelogKey,
-                (lane, place) -> lane.channel().equals(from),
+                (lane, _) -> lane.channel().equals(from),
                 record -> StoredValues.changelogValue(record, StoredRow::read)
                         .record()
                         .headers()
@@ -214,7 +214,7 @@ public final class SubscriptionRenamer {
                 Integer.MAX_VALUE);
         try {
             new CompactedTopicReader(config.kafka(), StoredRowPrefix.changelog(config.namespace()))
-                    .scan(partition -> true, TopicScanner.READ_TIMEOUT, lanes::apply);
+                    .scan(_ -> true, TopicScanner.READ_TIMEOUT, lanes::apply);
         } catch (UnknownTopicOrPartitionException noRouterHasRun) {
             return;
         }

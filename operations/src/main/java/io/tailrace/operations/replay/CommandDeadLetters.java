@@ -177,7 +177,7 @@ final class CommandDeadLetters {
         if (cleared.completion() == Completion.COMPLETE) {
             // Another operator removed the remaining dead letters before they were read again.
             outcomes.replaceAll(
-                    (id, row) -> row.outcome() == Outcome.WOULD_CLEAR ? row.withOutcome(Outcome.CLEARED) : row);
+                    (_, row) -> row.outcome() == Outcome.WOULD_CLEAR ? row.withOutcome(Outcome.CLEARED) : row);
         }
         List<LetterResult> done = finish(outcomes);
         return new ActionReport(request, done, outcomes.size() - done.size(), cleared.completion(), cleared.because());

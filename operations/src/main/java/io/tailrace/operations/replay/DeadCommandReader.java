@@ -171,7 +171,7 @@ final class DeadCommandReader {
                 if (!QUERY_CANCELED.equals(e.getSQLState())) {
                     throw e;
                 }
-                return ids.stream().collect(Collectors.toMap(id -> id, id -> new NewerCount(0, false)));
+                return ids.stream().collect(Collectors.toMap(id -> id, _ -> new NewerCount(0, false)));
             }
         });
     }

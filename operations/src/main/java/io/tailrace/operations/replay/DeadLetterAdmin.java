@@ -64,7 +64,7 @@ public final class DeadLetterAdmin {
     private DeadLetterReader reader(String channel) {
         return readers.computeIfAbsent(
                 channel,
-                any -> new DeadLetterReader(
+                _ -> new DeadLetterReader(
                         config, channel, Optional.of(new DeadLetterIndex(config, channel, freeIndexBytes))));
     }
 

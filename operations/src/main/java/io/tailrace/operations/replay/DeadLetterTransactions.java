@@ -68,7 +68,7 @@ public final class DeadLetterTransactions {
 
     /** For steps that write no payloads. */
     DeadLetterTransactions(TailraceConfig config, String channel, OperatorRequest request) {
-        this(config, channel, request, BATCH_ROWS, letter -> 0);
+        this(config, channel, request, BATCH_ROWS, _ -> 0);
     }
 
     DeadLetterTransactions(

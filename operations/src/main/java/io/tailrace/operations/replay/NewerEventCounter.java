@@ -100,7 +100,7 @@ final class NewerEventCounter {
                             .filter(letter -> CommitTime.of(letter.headers()).orElse(Long.MAX_VALUE)
                                     < horizon.time().toEpochMilli())
                             .forEach(letter -> newer.computeIfPresent(
-                                    letter.key(), (key, count) -> new NewerCount(count.rows(), false))));
+                                    letter.key(), (_, count) -> new NewerCount(count.rows(), false))));
         }
     }
 
@@ -200,7 +200,7 @@ final class NewerEventCounter {
             this.waiting = waiting;
             for (DeadLetter letter : letters) {
                 letter.place()
-                        .ifPresent(place -> counts.computeIfAbsent(keyOf(letter), any -> new TreeMap<>())
+                        .ifPresent(place -> counts.computeIfAbsent(keyOf(letter), _ -> new TreeMap<>())
                                 .put(place, 0L));
             }
         }

@@ -67,7 +67,7 @@ final class OperatorSession {
             return Optional.of(admin.describeTransactions(List.of(transactionalId))
                     .description(transactionalId)
                     .get());
-        } catch (ExecutionException e) {
+        } catch (ExecutionException _) {
             return Optional.empty();
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();

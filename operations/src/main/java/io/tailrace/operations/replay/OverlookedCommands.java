@@ -54,7 +54,7 @@ final class OverlookedCommands {
                         && Sql.first(
                                         connection,
                                         find,
-                                        found -> true,
+                                        _ -> true,
                                         row.letter().uuid().orElseThrow(),
                                         revision(row.letter()))
                                 .isPresent();
@@ -74,7 +74,7 @@ final class OverlookedCommands {
         return Sql.first(
                         connection,
                         requeue,
-                        row -> true,
+                        _ -> true,
                         revision,
                         place,
                         letter.uuid().orElseThrow(),

@@ -80,7 +80,7 @@ record PayloadCheck(TailraceConfig config, Secrets secrets) {
                     .decode(ByteBuffer.wrap(file.array()))
                     .toString()
                     .replaceFirst("^\uFEFF", "");
-        } catch (CharacterCodingException e) {
+        } catch (CharacterCodingException _) {
             throw new StartRefused("the file is not in UTF-8, which a JSON payload must be: save it as UTF-8");
         }
         try (JsonParser parser = JSON.createParser(text)) {

@@ -266,7 +266,7 @@ final class PayloadRestorer implements AutoCloseable {
 
     private Optional<Row> readOutbox(DeadLetter letter) {
         return identityOf(letter)
-                .filter(any -> !lookupOf(letter).isRaw())
+                .filter(_ -> !lookupOf(letter).isRaw())
                 .flatMap(identity -> queryOutbox(letter.source(), (outbox, connection) -> {
                     OutboxRow row = outbox.find(connection, identity).orElse(null);
                     HeadersColumn custom = HeadersColumn.parse(row == null ? null : row.headersJson());

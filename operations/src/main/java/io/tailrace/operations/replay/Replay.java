@@ -59,7 +59,7 @@ public final class Replay {
      * @param failures by letter id, the {@link DeadLetterRows.Result#failure} that a command must still have
      */
     public record Conditions(Predicate<DeadLetter> includes, boolean countsNewer, Map<String, Long> failures) {
-        static final Conditions NONE = new Conditions(letter -> true, true, Map.of());
+        static final Conditions NONE = new Conditions(_ -> true, true, Map.of());
 
         List<DeadLetter> select(List<DeadLetter> letters) {
             return letters.stream().filter(includes).toList();

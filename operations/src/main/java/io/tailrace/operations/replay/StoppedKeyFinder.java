@@ -47,7 +47,7 @@ public final class StoppedKeyFinder {
         StoppedKeys lanes = findInLanes(letters);
         try {
             return mergeTableState(lanes, letters).stoppedKeys();
-        } catch (OperationFailedException e) {
+        } catch (OperationFailedException _) {
             return new StoppedKeys(lanes.byRow(), false);
         }
     }

@@ -53,12 +53,12 @@ public final class ScheduleText {
             case ACTIVE ->
                 schedule.nextAt()
                         .filter(next -> next.plus(MAX_DELAY).isBefore(now))
-                        .map(next -> "It is behind its time. Check that an executor runs.")
+                        .map(_ -> "It is behind its time. Check that an executor runs.")
                         .or(
                                 () -> schedule.last()
                                         .filter(last -> last.status() == OccurrenceInfo.Status.DEAD)
                                         .map(
-                                                last ->
+                                                _ ->
                                                         "Its last command is a dead letter. Fix the cause, then replay it or run the schedule now."));
         };
     }

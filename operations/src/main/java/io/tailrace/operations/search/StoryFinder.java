@@ -283,7 +283,7 @@ final class StoryFinder {
         if (found.size() == limit) {
             found.addAll(0, TableSearch.newest(tables, window, condition.and(Condition.UNFINISHED), MAX_MATCHES));
         }
-        found.forEach(row -> keysById.computeIfAbsent(row.id(), any -> new HashSet<>())
+        found.forEach(row -> keysById.computeIfAbsent(row.id(), _ -> new HashSet<>())
                 .add(row.key().orElse("")));
         return found;
     }

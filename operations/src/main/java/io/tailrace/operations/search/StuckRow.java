@@ -70,7 +70,7 @@ public record StuckRow(Story.Line line, String remedy, List<String> command) {
 
     /** Returns when a dead row died last. The tables count no replays, so only this time shows that one has failed. */
     public Optional<Instant> deadSince() {
-        return line.lastStep().filter(any -> line.state().isDead());
+        return line.lastStep().filter(_ -> line.state().isDead());
     }
 
     private static boolean isStuck(Story.Line line, TailraceConfig config, Instant now) {
@@ -108,7 +108,7 @@ public record StuckRow(Story.Line line, String remedy, List<String> command) {
 
         // Only the commands of one source have unique row ids.
         boolean isUnique = channel.equals(Topics.COMMANDS) && config.sources().size() == 1;
-        String id = line.delivery().letterId().filter(any -> !isUnique).orElse(line.id());
+        String id = line.delivery().letterId().filter(_ -> !isUnique).orElse(line.id());
         String remedy = line.state().remedy();
         if (line.delivery().progress().awaitsLostAnswer()) {
             return new StuckRow(

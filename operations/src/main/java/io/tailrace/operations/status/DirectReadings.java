@@ -89,7 +89,7 @@ public final class DirectReadings implements Readings {
     public <T> Reading<T> fromDatabase(SourceConfig source, List<?> key, Function<OperatorDatabase, T> read) {
         return (Reading<T>) kept.computeIfAbsent(
                 List.of(source.name(), key),
-                any -> Reading.attempt(status(source).slot().error(), () -> read.apply(new OperatorDatabase(source))));
+                _ -> Reading.attempt(status(source).slot().error(), () -> read.apply(new OperatorDatabase(source))));
     }
 
     @Override

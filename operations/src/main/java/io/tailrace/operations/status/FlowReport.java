@@ -187,7 +187,7 @@ public record FlowReport(List<Stage> stages) {
                         Kind.UNREADABLE,
                         name + " has no position in Kafka",
                         "The engine may be starting. If this lasts, check the engine's log.");
-                return new Stage(place, State.UNKNOWN, Throughput.UNKNOWN, kafka.map(any -> silent));
+                return new Stage(place, State.UNKNOWN, Throughput.UNKNOWN, kafka.map(_ -> silent));
             }
             return new Stage(place, State.RUNNING, throughput);
         }

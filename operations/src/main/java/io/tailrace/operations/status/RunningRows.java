@@ -35,7 +35,7 @@ final class RunningRows {
                 // Without an executor, a lease has no holder.
                 groups.computeIfPresent(
                         config.namespace().executorGroup(channel, source.name()),
-                        (id, group) ->
+                        (_, group) ->
                                 group.members() == 0 || group.front().rows().isEmpty()
                                         ? group
                                         : leaveOut(group, holds.apply(source), channel));

@@ -82,7 +82,7 @@ final class StallRule {
                 continue;
             }
             stages.add(stage.concern()
-                    .filter(any -> stage.state() == FlowReport.State.BEHIND)
+                    .filter(_ -> stage.state() == FlowReport.State.BEHIND)
                     .map(late -> stage.with(explain(stage, late, progress)))
                     .orElse(stage));
         }

@@ -182,7 +182,7 @@ public final class StatusCollector {
     public record Lag(String reader, String topic, long maxRecords) {}
 
     public StatusReport collect() {
-        return collect(source -> Optional.empty(), Optional.empty());
+        return collect(_ -> Optional.empty(), Optional.empty());
     }
 
     /**
@@ -312,7 +312,7 @@ public final class StatusCollector {
         Map<TopicPartition, Long> from = new HashMap<>(progress.finishedUpTo());
         try {
             backlogs.get().forEach((partition, backlog) -> from.put(partition, backlog.firstOffset()));
-        } catch (AuthorizationException | TimeoutException ignored) {
+        } catch (AuthorizationException | TimeoutException _) {
             // The committed offsets also give an upper bound, and need no right to read the topics.
         }
         Map<String, Long> byTopic = new TreeMap<>();

@@ -316,7 +316,7 @@ public record StatusVerdict(Concern headline, List<Concern> others, FlowReport f
         }
 
         private Reading<BacklogBlockers> readHolds(SourceConfig source) {
-            return holds.computeIfAbsent(source.name(), any -> readings.holds(source));
+            return holds.computeIfAbsent(source.name(), _ -> readings.holds(source));
         }
 
         void checkLosses(Readings all) {

@@ -30,7 +30,7 @@ public record Throughput(
 
     /** Empty unless there is a backlog that clearly shrinks. */
     public Optional<Duration> timeToDrain() {
-        return backlog.filter(rows -> isDelayed() && !isHeldUp() && rate.orElse(0) > arrivals * TOLERANCE)
+        return backlog.filter(_ -> isDelayed() && !isHeldUp() && rate.orElse(0) > arrivals * TOLERANCE)
                 .flatMap(rows -> Rates.timeToDrain(rows, rate.orElse(0), arrivals));
     }
 

@@ -74,7 +74,7 @@ final class WatchReadings implements StallReadings, AutoCloseable {
     public <T> Reading<T> fromDatabase(SourceConfig source, List<?> key, Function<OperatorDatabase, T> read) {
         try {
             return connections
-                    .computeIfAbsent(source.name(), any -> connect(source))
+                    .computeIfAbsent(source.name(), _ -> connect(source))
                     .map(connection -> read.apply(OperatorDatabase.on(source, connection)));
         } catch (OperationFailedException e) {
             LOG.debug("A read for the check of progress failed", e);

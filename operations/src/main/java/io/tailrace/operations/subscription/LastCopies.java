@@ -66,7 +66,7 @@ public final class LastCopies {
                         admin,
                         config.namespace()
                                 .executorGroup(subscription, config.source().name()));
-                Set<String> ids = readHeldIds(stored -> true);
+                Set<String> ids = readHeldIds(_ -> true);
                 addUnread(admin, executors, config.topicNames().redelivery(subscription), ids);
                 knownIds = ids;
             }
@@ -100,13 +100,12 @@ public final class LastCopies {
     private void addWaiting(String changelog, Predicate<StoredRow> counts, Set<String> ids) {
         LaneView<Optional<String>> lanes = new LaneView<>(
                 StoredValues::changelogKey,
-                (lane, place) -> lane.channel().equals(subscription),
+                (lane, _) -> lane.channel().equals(subscription),
                 record -> Optional.of(StoredValues.changelogValue(record, StoredRow::read))
                         .filter(counts)
                         .flatMap(row -> row.record().headers().text(HeaderName.CE_ID)),
                 Integer.MAX_VALUE);
-        new CompactedTopicReader(config.kafka(), changelog)
-                .scan(partition -> true, TopicScanner.READ_TIMEOUT, lanes::apply);
+        new CompactedTopicReader(config.kafka(), changelog).scan(_ -> true, TopicScanner.READ_TIMEOUT, lanes::apply);
         lanes.lanes().values().forEach(lane -> lane.values().forEach(id -> id.ifPresent(ids::add)));
     }
 

@@ -203,7 +203,7 @@ public final class RawEventScan implements AutoCloseable {
                     0,
                     false);
             return RawEventFetcher.eventOf(record).map(content -> new Event(row, content));
-        } catch (IllegalArgumentException e) {
+        } catch (IllegalArgumentException _) {
             return Optional.empty();
         }
     }

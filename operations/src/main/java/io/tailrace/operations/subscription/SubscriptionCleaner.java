@@ -134,7 +134,7 @@ public final class SubscriptionCleaner {
     private boolean exists(Admin admin, String topic) {
         try {
             return AdminCalls.describeExisting(admin, List.of(topic)).containsKey(topic);
-        } catch (TopicAuthorizationException e) {
+        } catch (TopicAuthorizationException _) {
             String grant = KafkaErrors.grantAdvice(config.kafka().bootstrapServers(), "Describe", "--topic " + topic);
             throw new StartRefused("ACLs hide topic %s, so nothing was deleted. %s".formatted(topic, grant));
         }

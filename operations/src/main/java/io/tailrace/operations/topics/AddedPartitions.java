@@ -56,13 +56,13 @@ public record AddedPartitions(Admin admin, Map<String, Integer> counts, int to) 
     private List<String> request(boolean isDryRun) {
         Map<String, NewPartitions> missing = counts.entrySet().stream()
                 .filter(count -> count.getValue() < to)
-                .collect(Collectors.toMap(Map.Entry::getKey, count -> NewPartitions.increaseTo(to)));
+                .collect(Collectors.toMap(Map.Entry::getKey, _ -> NewPartitions.increaseTo(to)));
         Map<String, List<String>> topicsByReason = new TreeMap<>();
         new TreeMap<>(admin.createPartitions(missing, new CreatePartitionsOptions().validateOnly(isDryRun))
                         .values())
                 .forEach((topic, result) -> refusal(result)
                         .ifPresent(reason -> topicsByReason
-                                .computeIfAbsent(reason, any -> new ArrayList<>())
+                                .computeIfAbsent(reason, _ -> new ArrayList<>())
                                 .add(topic)));
         return topicsByReason.entrySet().stream()
                 .map(each -> "Kafka refuses %d partitions for %s. The parts can go on with the present count. %s"
@@ -76,7 +76,7 @@ public record AddedPartitions(Admin admin, Map<String, Integer> counts, int to) 
             return Optional.empty();
         } catch (RetriableException outage) {
             throw outage;
-        } catch (TopicAuthorizationException e) {
+        } catch (TopicAuthorizationException _) {
             return Optional.of("This user lacks the right Alter; see: tailrace config print acls --topics-verbs");
         } catch (ApiException refused) {
             return Optional.of(String.valueOf(refused.getMessage()));

@@ -145,7 +145,7 @@ public final class DeadLetterMove {
             return true;
         } catch (TopicExistsException rightWasCheckedFirst) {
             return true;
-        } catch (TopicAuthorizationException e) {
+        } catch (TopicAuthorizationException _) {
             return false;
         }
     }
@@ -155,7 +155,7 @@ public final class DeadLetterMove {
         try {
             delete(Uuid.randomUuid());
             return true;
-        } catch (TopicDeletionDisabledException e) {
+        } catch (TopicDeletionDisabledException _) {
             return false;
         } catch (TopicAuthorizationException hidesUnknownTopics) {
             return true;

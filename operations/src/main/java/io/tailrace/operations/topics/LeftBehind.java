@@ -88,7 +88,7 @@ record LeftBehind(Admin admin, Inventory inventory) {
         Optional<String> state;
         if (enrollment == null) {
             state = Optional.of("has not begun to read the subscriptions' stream")
-                    .filter(any ->
+                    .filter(_ ->
                             new SubscriptionRecords(source, name).hasBegun(admin) && !enrollments.isForgotten(name));
         } else if (enrollment.catchUp().isPresent()) {
             state = Optional.of("is catching up with earlier events");

@@ -103,7 +103,7 @@ public final class NewCluster implements AutoCloseable {
     }
 
     private Optional<State> state() {
-        return id().flatMap(any -> PartitionHistory.read(config).stored()).map(StoredCount::state);
+        return id().flatMap(_ -> PartitionHistory.read(config).stored()).map(StoredCount::state);
     }
 
     /** Returns why the namespace cannot move here, with the fix. Changes nothing. */

@@ -98,13 +98,13 @@ final class RawPayloadNeeds {
         }
         LaneView<Optional<Headers>> lanes = new LaneView<>(
                 StoredValues::changelogKey,
-                (lane, place) -> Topics.isSubscriptionName(lane.channel()),
+                (lane, _) -> Topics.isSubscriptionName(lane.channel()),
                 record -> Optional.of(StoredValues.changelogValue(record, StoredRow::read))
                         .filter(row -> row.prefix().state() != RowState.STOPPED)
                         .map(row -> row.record().headers())
                         .filter(RawPayloadNeeds::isIncomplete),
                 Integer.MAX_VALUE);
-        new CompactedTopicReader(config.kafka(), changelog).scan(any -> true, RecordMover.READ_TIMEOUT, lanes::apply);
+        new CompactedTopicReader(config.kafka(), changelog).scan(_ -> true, RecordMover.READ_TIMEOUT, lanes::apply);
         lanes.lanes()
                 .forEach((lane, waiting) -> waiting.values().stream()
                         .flatMap(Optional::stream)

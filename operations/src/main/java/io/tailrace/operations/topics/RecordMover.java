@@ -104,7 +104,7 @@ public final class RecordMover implements AutoCloseable {
         if (key.startsWith(prefix)) {
             notes.compute(
                     key.substring(prefix.length()),
-                    (any, before) -> record.value() == null
+                    (_, _) -> record.value() == null
                             ? null
                             : Bytes.of(record.value()).utf8());
         }

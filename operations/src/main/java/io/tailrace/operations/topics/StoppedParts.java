@@ -133,8 +133,7 @@ public record StoppedParts(Admin admin, Inventory inventory, Consumer<String> pr
                 .toList();
         try (TopicScanner scanner = new TopicScanner(config().kafka(), Map.of())) {
             return GroupProgress.read(admin, config().namespace().routerApplicationId())
-                    .firstUnread(
-                            scanner, scanner.endOffsets(raw), ScanLimit.idle(RecordMover.READ_TIMEOUT), any -> true)
+                    .firstUnread(scanner, scanner.endOffsets(raw), ScanLimit.idle(RecordMover.READ_TIMEOUT), _ -> true)
                     .map(unread -> ("The routers have not read %s from offset %d on. Keep the engines stopped, run a"
                                     + " router until 'tailrace status' shows no lag for it, and stop it again")
                             .formatted(unread.partition(), unread.offset()));

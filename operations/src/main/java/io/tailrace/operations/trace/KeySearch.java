@@ -74,7 +74,7 @@ final class KeySearch {
             lastOfTenant(queue)
                     .flatMap(row -> OperatorDatabase.parseUuid(row.id()))
                     .ifPresent(id -> inboxRows
-                            .computeIfAbsent(queue.lane().channel(), any -> new ArrayList<>())
+                            .computeIfAbsent(queue.lane().channel(), _ -> new ArrayList<>())
                             .add(id));
         }
         return withTenantsOfLanes(tables.keysOfTenant(tenant.get(), inboxRows, key, gaps.texts), queues);
@@ -82,7 +82,7 @@ final class KeySearch {
 
     /** The last row is the one that most likely still waits when the table is read. */
     private Optional<Head> lastOfTenant(Queue queue) {
-        return queue.rows().stream().filter(row -> row.tenant().equals(tenant)).reduce((earlier, later) -> later);
+        return queue.rows().stream().filter(row -> row.tenant().equals(tenant)).reduce((_, later) -> later);
     }
 
     private List<Queue> queues(EventLanes lanes) {
@@ -133,7 +133,7 @@ final class KeySearch {
             queue.rows().stream()
                     .filter(KeySearch::isStopped)
                     .forEach(row -> idsByChannel
-                            .computeIfAbsent(queue.lane().channel(), any -> new HashSet<>())
+                            .computeIfAbsent(queue.lane().channel(), _ -> new HashSet<>())
                             .add(row.id()));
         }
         Map<LaneRow, String> tenants = new HashMap<>();

@@ -129,7 +129,7 @@ final class RowFacts {
     }
 
     Channel channel(String name) {
-        return channels.computeIfAbsent(name, any -> new Channel());
+        return channels.computeIfAbsent(name, _ -> new Channel());
     }
 
     Optional<String> header(HeaderName name) {
@@ -141,7 +141,7 @@ final class RowFacts {
     /** Present if the row is an event of another service. */
     Optional<Received> received() {
         return copies.stream()
-                .filter(any -> kind.equals(Topics.EVENTS))
+                .filter(_ -> kind.equals(Topics.EVENTS))
                 .flatMap(copy -> copy.headers().text(Received.HEADER).stream())
                 .flatMap(mark -> Received.read(id, mark).stream())
                 .findFirst();
@@ -202,7 +202,7 @@ final class RowFacts {
             }
             // A root cause is already cut short, so a secret in it could no longer be recognized.
             String cause = facts.rootCause
-                    .filter(any -> paths.isEmpty())
+                    .filter(_ -> paths.isEmpty())
                     .orElse(RootCause.parse(progress.error()).text());
             List<Step> steps = facts.steps.values().stream()
                     .sorted(Comparator.comparing(step -> step.at().truncatedTo(ChronoUnit.MILLIS)))
@@ -263,7 +263,7 @@ final class RowFacts {
     private SecretPaths misplacedSecrets(StoredEvent copy, Bytes payload, Contracts contracts) {
         return copy.headers()
                 .text(HeaderName.CE_TYPE)
-                .filter(any -> kind.equals(Topics.EVENTS) && received().isEmpty())
+                .filter(_ -> kind.equals(Topics.EVENTS) && received().isEmpty())
                 .flatMap(text -> RowName.event(text).name())
                 .map(name -> contracts.misplacedSecrets(
                         name,

@@ -171,7 +171,7 @@ public final class RowLookup implements AutoCloseable {
                 topics -> all.values().forEach(found -> {
                     if (!deadline.isExpired()) {
                         // Any other id, such as that of a request which caused a row, gives no place to look.
-                        found.uuid.flatMap(TimeIds::timeOf).ifPresent(any -> topics.discover(found));
+                        found.uuid.flatMap(TimeIds::timeOf).ifPresent(_ -> topics.discover(found));
                         found.rows.forEach(row -> topics.addLastStep(found, row, passed()));
                     } else if (found.rows.stream().anyMatch(TopicFacts::isUnexplainedEvent)) {
                         gaps.add(
@@ -240,7 +240,7 @@ public final class RowLookup implements AutoCloseable {
     private Map<Enrollments.Key, Enrollment> readEnrollments() {
         try {
             return new Enrollments(config).readAll();
-        } catch (TopicAuthorizationException e) {
+        } catch (TopicAuthorizationException _) {
             // The rest of a trace needs no right to the operations topic.
             return Map.of();
         }

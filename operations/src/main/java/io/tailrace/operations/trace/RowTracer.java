@@ -136,7 +136,7 @@ public final class RowTracer {
     }
 
     private TableRows tables(SourceConfig source) {
-        return tables.computeIfAbsent(source.name(), any -> new TableRows(config.of(source), databases.apply(source)));
+        return tables.computeIfAbsent(source.name(), _ -> new TableRows(config.of(source), databases.apply(source)));
     }
 
     /**

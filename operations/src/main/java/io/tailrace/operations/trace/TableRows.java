@@ -438,7 +438,7 @@ final class TableRows {
         boolean isTimed = isLeased || isAtEndpoint || state == RowState.SCHEDULED || state == RowState.RETRYING;
         Optional<Instant> until = isTimed ? time(row, "until") : Optional.empty();
         int attempts = row.getInt("attempts");
-        Optional<Instant> succeededAt = time(row, "completed_at").filter(any -> state == RowState.COMPLETED);
+        Optional<Instant> succeededAt = time(row, "completed_at").filter(_ -> state == RowState.COMPLETED);
         Runs runs = Runs.parse(row.getString("runs"), attempts, succeededAt);
         return new RowProgress(state, detail, until, attempts, text(row, "error"), runs, isAnswerLost);
     }

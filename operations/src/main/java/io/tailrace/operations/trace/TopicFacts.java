@@ -139,7 +139,7 @@ final class TopicFacts {
                 .toList();
         return row.capturedAt
                 // The id of a received event tells when the sender wrote it, which may be long before.
-                .or(() -> row.received().flatMap(any -> known.stream().min(Comparator.naturalOrder())))
+                .or(() -> row.received().flatMap(_ -> known.stream().min(Comparator.naturalOrder())))
                 .map(at -> at.minus(CLOCK_SKEW))
                 .orElseGet(() -> start(found, known.stream()));
     }

@@ -135,7 +135,7 @@ final class TopicSearch implements AutoCloseable {
     }
 
     private void read(TopicPartition partition, long wanted, long maxBytes, BooleanSupplier isFound) {
-        NavigableMap<Long, Long> ranges = read.computeIfAbsent(partition, any -> new TreeMap<>());
+        NavigableMap<Long, Long> ranges = read.computeIfAbsent(partition, _ -> new TreeMap<>());
         long start = ranges.headMap(wanted, true).values().stream().reduce(wanted, Math::max);
         long end = ends.getOrDefault(partition, 0L);
         AtomicLong bytesLeft = new AtomicLong(maxBytes);

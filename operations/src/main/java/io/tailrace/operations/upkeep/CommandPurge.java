@@ -45,7 +45,7 @@ public final class CommandPurge {
 
     /** @param config restricted to one source */
     public CommandPurge(TailraceConfig config) {
-        this(config, name -> {});
+        this(config, _ -> {});
     }
 
     /** @param selectedNames receives the name of each command that a purge or its dry run selects */

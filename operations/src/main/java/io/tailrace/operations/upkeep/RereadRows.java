@@ -44,6 +44,6 @@ final class RereadRows {
                         .contains(partition.topic());
             }
         }
-        return any -> true;
+        return _ -> true;
     }
 }

@@ -100,7 +100,7 @@ public final class RowPurger {
     /** Rows per DELETE; halved after a timeout. */
     private int batchSize = TableScanner.MAX_ROWS;
 
-    private Consumer<String> selectedNames = name -> {};
+    private Consumer<String> selectedNames = _ -> {};
 
     private RowPurger(
             TableNames names,
@@ -330,7 +330,7 @@ public final class RowPurger {
      * table was changed.
      */
     private boolean setReplicaIdentity(Connection connection) throws SQLException {
-        return Sql.first(connection, "SELECT " + schema + ".set_replica_identity()", row -> true)
+        return Sql.first(connection, "SELECT " + schema + ".set_replica_identity()", _ -> true)
                 .isPresent();
     }
 

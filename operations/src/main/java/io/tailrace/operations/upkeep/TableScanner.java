@@ -115,7 +115,7 @@ final class TableScanner {
         // Listed in each turn, because a partition may have been dropped.
         for (Leaf leaf :
                 Sql.list(connection, LEAVES, row -> new Leaf(row.getString(1), row.getLong(2)), table, table)) {
-            Cursor cursor = position.cursors.computeIfAbsent(leaf.table(), any -> new Cursor(leaf.pages()));
+            Cursor cursor = position.cursors.computeIfAbsent(leaf.table(), _ -> new Cursor(leaf.pages()));
             try {
                 if (!scan(leaf, cursor, visitor)) {
                     suspended = isTurnOver ? position : null;

@@ -97,11 +97,11 @@ final class UndeliveredEventIds {
     UndeliveredEventIds(TailraceConfig config, InstantSource clock) {
         this.config = config;
         this.clock = clock;
-        places.add(turn -> readLetters(Topics.EVENTS));
-        config.subscriptionNames().forEach(name -> places.add(turn -> readLetters(name)));
+        places.add(_ -> readLetters(Topics.EVENTS));
+        config.subscriptionNames().forEach(name -> places.add(_ -> readLetters(name)));
         places.add(this::readRouter);
         places.add(turn -> readLanes(turn.scanner()));
-        places.add(turn -> addSubscriptions());
+        places.add(_ -> addSubscriptions());
     }
 
     /**
@@ -139,14 +139,14 @@ final class UndeliveredEventIds {
     private boolean readLetters(String channel) {
         TopicFollower topic =
                 new TopicFollower(config.kafka(), config.topicNames().deadLetters(channel), clock);
-        DeadLetterLog<Boolean> letters = new DeadLetterLog<>(channel, any -> Optional.of(true));
+        DeadLetterLog<Boolean> letters = new DeadLetterLog<>(channel, _ -> Optional.of(true));
         topic.catchUp(TopicScanner.READ_TIMEOUT, () -> {}, record -> {
             letters.add(record);
             if (ids.size() + letters.size() > MAX_EVENTS) {
                 throw tooMany("Replay or discard the dead letters of " + channel);
             }
         });
-        letters.live((any, key) -> DeadLetterIds.rowId(key)).forEach(this::add);
+        letters.live((_, key) -> DeadLetterIds.rowId(key)).forEach(this::add);
         letterTopics.put(channel, topic);
         return true;
     }
@@ -159,7 +159,7 @@ final class UndeliveredEventIds {
         String group = config.namespace().routerApplicationId();
         if (unread == null) {
             GroupProgress progress = new OffsetCheckpoint(config, group).progress(turn.admin());
-            unread = rangeOf(progress.only(inputs::contains).including(inputs), ends -> ends, any -> true);
+            unread = rangeOf(progress.only(inputs::contains).including(inputs), ends -> ends, _ -> true);
         }
         return readUnread(turn, unread, group, "Let the router catch up");
     }
@@ -170,7 +170,7 @@ final class UndeliveredEventIds {
         for (TopicPartition partition : scanner.partitionsIfAny(changelog)) {
             LaneView<String> lanes = new LaneView<>(
                     StoredValues::changelogKey,
-                    (lane, place) -> lane.channel().equals(Topics.EVENTS),
+                    (lane, _) -> lane.channel().equals(Topics.EVENTS),
                     record -> StoredValues.changelogValue(record, StoredRow::read)
                             .record()
                             .text(HeaderName.CE_ID),
@@ -237,8 +237,7 @@ final class UndeliveredEventIds {
                 .plus(AGE_MARGIN)
                 .toEpochMilli();
         AtomicBoolean hasRead = new AtomicBoolean();
-        Predicate<TopicPartition> isTurnOver =
-                any -> hasRead.get() && turn.end().isExpired();
+        Predicate<TopicPartition> isTurnOver = _ -> hasRead.get() && turn.end().isExpired();
         ScanResult result = turn.scanner()
                 .scan(range.from(), range.ends(), ScanLimit.idle(TopicScanner.READ_TIMEOUT), isTurnOver, record -> {
                     hasRead.set(true);

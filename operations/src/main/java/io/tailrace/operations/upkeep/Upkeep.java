@@ -256,7 +256,7 @@ public final class Upkeep implements Part {
         subscriptions.keySet().retainAll(all.subscriptionNames());
         for (String name : all.subscriptionNames()) {
             subscriptions.computeIfAbsent(
-                    name, any -> new LostRowReconciler(all, name, rhythm.overdue(), metrics, clock));
+                    name, _ -> new LostRowReconciler(all, name, rhythm.overdue(), metrics, clock));
         }
     }
 

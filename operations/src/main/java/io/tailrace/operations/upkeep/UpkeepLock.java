@@ -56,7 +56,7 @@ final class UpkeepLock implements AutoCloseable {
         Connection connection = session;
         try {
             return connection != null && connection.isValid(5);
-        } catch (SQLException e) {
+        } catch (SQLException _) {
             return false;
         }
     }
@@ -69,7 +69,7 @@ final class UpkeepLock implements AutoCloseable {
         if (connection != null) {
             try {
                 connection.close();
-            } catch (SQLException e) {
+            } catch (SQLException _) {
                 // The session has already ended, which released the lock.
                 session = null;
             }

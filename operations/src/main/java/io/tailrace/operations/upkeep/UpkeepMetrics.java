@@ -208,7 +208,7 @@ public final class UpkeepMetrics {
     void resetGauges() {
         results.clear();
         unsafeSettings = Double.NaN;
-        tableBytes.replaceAll((table, bytes) -> Double.NaN);
+        tableBytes.replaceAll((_, _) -> Double.NaN);
     }
 
     /** Prometheus has a label {@code job} of its own and renames a scraped one; {@code task} keeps its name. */

@@ -119,7 +119,7 @@ final class Destinations {
         if (event.kind() == Fact.Kind.RAW_RECEIVED) {
             return Set.of(topics.subscriptionStream());
         }
-        return routed.computeIfAbsent(new Event(event.name(), event.version()), any -> {
+        return routed.computeIfAbsent(new Event(event.name(), event.version()), _ -> {
             Set<String> found = new TreeSet<>();
             RowName.event(event.name()).name().ifPresent(name -> found.addAll(route(name, event.version())));
             return found;
@@ -146,7 +146,7 @@ final class Destinations {
     private List<String> route(RowName name, int version) {
         Optional<RoutesConfig.Rule> rule = rule(name, version);
         Optional<String> byDefault = Optional.of(topics.defaultDestination(name.context()))
-                .filter(any -> routes.byDefault() == RoutesConfig.Default.CONTEXT);
+                .filter(_ -> routes.byDefault() == RoutesConfig.Default.CONTEXT);
         return Stream.of(
                         rule.flatMap(RoutesConfig.Rule::topic).or(() -> byDefault),
                         rule.flatMap(RoutesConfig.Rule::legacyTopic))

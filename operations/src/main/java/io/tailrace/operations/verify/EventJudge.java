@@ -74,7 +74,7 @@ final class EventJudge {
             if (!isCapturedAnew || event.stream().anyMatch(Fact::isRaw)) {
                 Outcome outcome = judgeEvent(event, facts, events.size() == 1);
                 // Of several events with one id, the row may belong to another.
-                outcomes.add(payload.filter(any -> outcome.verdict() == Verdict.DELIVERED && events.size() == 1)
+                outcomes.add(payload.filter(_ -> outcome.verdict() == Verdict.DELIVERED && events.size() == 1)
                         .flatMap(stored -> stored.judge(event))
                         .orElse(outcome));
             }
@@ -236,7 +236,7 @@ final class EventJudge {
     private Outcome judgeUnrouted(Fact raw) {
         Set<String> expected = destinations.of(raw);
         Optional<Gap> gap = context.blindSpot(CHANNEL)
-                .or(() -> Optional.of(MOVED).filter(any -> raw.kind() == Kind.RAW_MOVED))
+                .or(() -> Optional.of(MOVED).filter(_ -> raw.kind() == Kind.RAW_MOVED))
                 .or(() -> firstGap(expected, raw.time()))
                 .or(() -> context.isFirstRound() ? Optional.empty() : formerRouteGap(raw));
         String evidence = "the router has passed %s, but the event is not in %s, not waiting and not dead"
@@ -293,8 +293,7 @@ final class EventJudge {
         return context.blindSpot(CHANNEL)
                 .or(() -> context.coverageOf(rawTopic).gapAt(row.time()))
                 // The first round has not waited for the engine.
-                .or(() ->
-                        Optional.of(UNDATED).filter(any -> row.committed() == Fact.UNDATED && !context.isFirstRound()))
+                .or(() -> Optional.of(UNDATED).filter(_ -> row.committed() == Fact.UNDATED && !context.isFirstRound()))
                 .map(gap -> Outcome.unknown(CHANNEL, gap, row.time()))
                 .orElseGet(() -> Outcome.wrong(Finding.of(CHANNEL, row, Fault.NOT_CAPTURED, evidence, 0), 0));
     }

@@ -59,7 +59,7 @@ public final class EventResender implements AutoCloseable {
         Map<Integer, TreeMap<Long, UUID>> lost = new TreeMap<>();
         for (Finding finding : verification.get().findings()) {
             if (finding.fault() == Finding.Fault.NOT_DELIVERED) {
-                lost.computeIfAbsent(finding.rawPartition(), any -> new TreeMap<>())
+                lost.computeIfAbsent(finding.rawPartition(), _ -> new TreeMap<>())
                         .put(finding.rawOffset(), finding.id());
             }
         }

@@ -209,7 +209,7 @@ final class Ledger implements AutoCloseable {
     }
 
     private int number(String text) {
-        return numbers.computeIfAbsent(text, any -> {
+        return numbers.computeIfAbsent(text, _ -> {
             texts.add(text);
             return texts.size() - 1;
         });

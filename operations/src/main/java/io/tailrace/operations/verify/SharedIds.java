@@ -132,7 +132,7 @@ final class SharedIds implements AutoCloseable {
         Map<Integer, TreeMap<Long, UUID>> wanted = new TreeMap<>();
         entries.forEach((id, entry) -> {
             if (entry.hasRawRecord()) {
-                wanted.computeIfAbsent(entry.rawPartition(), any -> new TreeMap<>())
+                wanted.computeIfAbsent(entry.rawPartition(), _ -> new TreeMap<>())
                         .put(entry.rawOffset(), id);
             }
         });

@@ -65,8 +65,7 @@ final class Survey {
     }
 
     void locate(UUID id, TopicPartition partition, long offset) {
-        blocks.computeIfAbsent(partition, any -> new TreeMap<>())
-                .merge(offset / step * step, Slice.of(id), Slice::plus);
+        blocks.computeIfAbsent(partition, _ -> new TreeMap<>()).merge(offset / step * step, Slice.of(id), Slice::plus);
     }
 
     /** Together they contain every id, also those that the survey has not met. */

@@ -154,7 +154,7 @@ final class TopicEvidence {
     private Map<String, Enrollment> readEnrollments() {
         try {
             return config.subscriptions().isEmpty() ? Map.of() : new Enrollments(config).read();
-        } catch (AuthorizationException e) {
+        } catch (AuthorizationException _) {
             // Reading the operations topic reports that.
             return Map.of();
         }
@@ -163,7 +163,7 @@ final class TopicEvidence {
     private Map<TopicPartition, Long> readOffsets(String channel) {
         try {
             return reader.finishedBy(group(channel));
-        } catch (AuthorizationException e) {
+        } catch (AuthorizationException _) {
             blindSpots.put(
                     channel,
                     new Gap("group %s may not be described. Grant Describe on it".formatted(group(channel)), true));
@@ -288,7 +288,7 @@ final class TopicEvidence {
 
     /** After a long outage, an old row's record may lie in a topic that is otherwise read only for the window. */
     private void readUnreadBeforeWindow(Map<TopicPartition, Long> routed) {
-        readUnreadBeforeWindow(topics.rawCommands(), Topics.COMMANDS, routed, headers -> true);
+        readUnreadBeforeWindow(topics.rawCommands(), Topics.COMMANDS, routed, _ -> true);
         subscribers.forEach((channel, subscriber) -> {
             if (round.hasOlderRows(channel) && subscriber.readsStream()) {
                 readUnreadBeforeWindow(
@@ -321,7 +321,7 @@ final class TopicEvidence {
             if (key.startsWith(accepted)) {
                 String[] parts = key.substring(accepted.length()).split("/", 2);
                 OperatorDatabase.parseUuid(parts[0])
-                        .filter(id -> record.timestamp() >= round.readUnlistedFrom())
+                        .filter(_ -> record.timestamp() >= round.readUnlistedFrom())
                         .ifPresent(id -> round.add(Fact.of(id, Kind.ACCEPTED, Topics.EVENTS, "", record.timestamp())
                                 .with(new Fact.Acceptance(parts[parts.length - 1]))));
             } else if (key.startsWith(RecordedDestinations.PREFIX)) {
@@ -429,7 +429,7 @@ final class TopicEvidence {
     private Optional<Fact> fact(Kind kind, String channel, ConsumerRecord<byte[], byte[]> record, Headers headers) {
         return headers.text(HeaderName.CE_SOURCE)
                 .filter(ceSource::equals)
-                .flatMap(any -> headers.text(HeaderName.CE_ID))
+                .flatMap(_ -> headers.text(HeaderName.CE_ID))
                 .flatMap(OperatorDatabase::parseUuid)
                 .filter(round::includes)
                 .map(id -> {

@@ -327,7 +327,7 @@ public final class Verifier {
     private Optional<Instant> horizon() {
         try {
             return Horizon.read(config).map(Horizon::time);
-        } catch (AuthorizationException e) {
+        } catch (AuthorizationException _) {
             // Reading the topics has reported that, and no row is found missing meanwhile.
             return Optional.empty();
         }

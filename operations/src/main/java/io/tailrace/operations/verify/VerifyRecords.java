@@ -147,7 +147,7 @@ public final class VerifyRecords {
     private static <T> Optional<T> parse(Optional<String> text, Function<String[], T> parser) {
         try {
             return text.map(each -> parser.apply(each.split(" ", -1)));
-        } catch (DateTimeException | IllegalArgumentException | IndexOutOfBoundsException e) {
+        } catch (DateTimeException | IllegalArgumentException | IndexOutOfBoundsException _) {
             return Optional.empty();
         }
     }

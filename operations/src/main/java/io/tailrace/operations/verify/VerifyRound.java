@@ -64,12 +64,12 @@ final class VerifyRound implements AutoCloseable {
     }
 
     static VerifyRound first(long since, long until, VerifyRequest request) {
-        return new VerifyRound(Stage.FIRST, since, until, request.margin(), id -> true, false);
+        return new VerifyRound(Stage.FIRST, since, until, request.margin(), _ -> true, false);
     }
 
     /** Tells the survey what it meets, and keeps no facts. */
     static VerifyRound survey(long since, long until, VerifyRequest request, Survey survey) {
-        VerifyRound round = new VerifyRound(Stage.SURVEY, since, until, request.margin(), id -> true, false);
+        VerifyRound round = new VerifyRound(Stage.SURVEY, since, until, request.margin(), _ -> true, false);
         round.survey = survey;
         return round;
     }
@@ -194,7 +194,7 @@ final class VerifyRound implements AutoCloseable {
         }
         return stated.orElseGet(() -> suffixVersions.computeIfAbsent(
                 name,
-                any -> RowName.event(name)
+                _ -> RowName.event(name)
                         .name()
                         .map(each -> each.suffixVersion().orElse(1))
                         .orElse(1)));

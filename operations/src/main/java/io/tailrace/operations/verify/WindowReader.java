@@ -85,7 +85,7 @@ final class WindowReader implements AutoCloseable {
             ToLongBiFunction<TopicPartition, Long> nextOffset) {
 
         Range(String topic, long from, Map<TopicPartition, Long> finished, boolean keepsRows) {
-            this(topic, from, finished, keepsRows, (partition, offset) -> offset);
+            this(topic, from, finished, keepsRows, (_, offset) -> offset);
         }
     }
 
@@ -133,7 +133,7 @@ final class WindowReader implements AutoCloseable {
                     admin, AdminCalls.describeExisting(admin, topics).keySet());
             Map<TopicPartition, Long> ends = AdminCalls.listOffsets(admin, partitions, OffsetSpec.latest());
             return distance(starts(ends, from), ends);
-        } catch (AuthorizationException e) {
+        } catch (AuthorizationException _) {
             // Reading them reports that.
             return 0;
         }
@@ -166,7 +166,7 @@ final class WindowReader implements AutoCloseable {
                 }
                 pinnedEnds.put(topic, ends);
             }
-        } catch (AuthorizationException | UnknownTopicOrPartitionException e) {
+        } catch (AuthorizationException | UnknownTopicOrPartitionException _) {
             // Reading the topic reports that.
         }
     }
@@ -211,10 +211,10 @@ final class WindowReader implements AutoCloseable {
                         false);
             }
             return range.keepsRows() ? coverage(topic, starts, firstTimes) : Coverage.COMPLETE;
-        } catch (AuthorizationException e) {
+        } catch (AuthorizationException _) {
             return Coverage.none(
                     "topic %s may not be read. Grant Read and DescribeConfigs on it".formatted(topic), true);
-        } catch (UnknownTopicOrPartitionException e) {
+        } catch (UnknownTopicOrPartitionException _) {
             return Coverage.none(
                     "topic %s was deleted while it was read. Repeat the verification".formatted(topic), false);
         }

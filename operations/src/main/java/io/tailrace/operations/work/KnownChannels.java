@@ -57,7 +57,7 @@ public record KnownChannels(TailraceConfig config, OperatorDatabase database) {
                 known.addAll(Discovery.RECORDED.complete(config).subscriptionNames());
             } catch (InterruptException stopping) {
                 throw stopping;
-            } catch (KafkaException e) {
+            } catch (KafkaException _) {
                 return Optional.of(("The name %s could not be verified, because Kafka cannot be read and the database"
                                 + " does not know this subscription. Check its spelling.")
                         .formatted(channel));

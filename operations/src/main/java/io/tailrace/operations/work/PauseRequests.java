@@ -126,7 +126,7 @@ public final class PauseRequests {
                         "No row has the tenant '%s'. Give one tenant's exact id, or only the name for all tenants."
                                 .formatted(SafeText.of(tenant)))
                 : TypedText.objection(Optional.empty(), Optional.empty(), Optional.of(tenant));
-        return objection.filter(any -> !isFoundQuickly(tenant));
+        return objection.filter(_ -> !isFoundQuickly(tenant));
     }
 
     /** A pause is urgent, so a search that is cut short counts as having found nothing. */
@@ -260,7 +260,7 @@ public final class PauseRequests {
         try {
             versions = OperatorDatabase.forConsole(config.source())
                     .call("looking for versions", connection -> readVersions(connection, base, scope));
-        } catch (OperationFailedException e) {
+        } catch (OperationFailedException _) {
             versions = new Versions(List.of(), false);
         }
         return versions.describe(base);

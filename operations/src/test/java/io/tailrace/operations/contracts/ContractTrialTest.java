@@ -32,7 +32,7 @@ class ContractTrialTest {
 
     @Test
     void groupsViolationsByPathWithoutIndexes() throws Exception {
-        ContractTrial trial = new ContractTrial(ContractSelection.whole(version(1)), (name, version) -> false);
+        ContractTrial trial = new ContractTrial(ContractSelection.whole(version(1)), (_, _) -> false);
         for (int i = 0; i < 5; i++) {
             add(trial, event("sales.paid"), BREAKS);
         }
@@ -52,7 +52,7 @@ class ContractTrialTest {
 
     @Test
     void triesANewVersionOnTheHighestLowerOneUntilItHasRows() throws Exception {
-        ContractTrial trial = new ContractTrial(new ContractSelection(version(3), Set.of()), (name, version) -> false);
+        ContractTrial trial = new ContractTrial(new ContractSelection(version(3), Set.of()), (_, _) -> false);
         add(trial, event("sales.paid"), BREAKS);
         add(trial, event("sales.paid.v2"), FITS);
         add(trial, event("sales.paid"), BREAKS);
@@ -73,7 +73,7 @@ class ContractTrialTest {
 
     @Test
     void leavesOutWhatTheRouterDoesNotCheck() throws Exception {
-        ContractTrial trial = new ContractTrial(ContractSelection.whole(version(1)), (name, version) -> true);
+        ContractTrial trial = new ContractTrial(ContractSelection.whole(version(1)), (_, _) -> true);
         Received mark = new Received(
                 UUID.fromString(id(nextId)), "shop", "topic", 0, 0, "shop", "", Optional.empty(), Optional.empty());
         add(
@@ -96,7 +96,7 @@ class ContractTrialTest {
 
     @Test
     void countsEveryEventThatAnEncodedTopicWouldRefuseButListsABoundedNumber() throws Exception {
-        ContractTrial trial = new ContractTrial(ContractSelection.whole(version(1)), (name, version) -> true);
+        ContractTrial trial = new ContractTrial(ContractSelection.whole(version(1)), (_, _) -> true);
         for (int i = 0; i <= ContractTrial.MAX_FAILURES; i++) {
             add(trial, event("sales.name" + i), FITS);
         }
@@ -127,7 +127,7 @@ class ContractTrialTest {
     private List<String> violations(Contracts contracts, String namesWithSecrets) {
         Secrets secrets = Secrets.of(Map.of(namesWithSecrets, List.of("pins")), Map.of());
         ContractSelection selection = ContractSelection.whole(contracts).withSecrets(secrets);
-        ContractTrial trial = new ContractTrial(selection, (name, version) -> false);
+        ContractTrial trial = new ContractTrial(selection, (_, _) -> false);
         add(trial, event("sales.paid"), "{\"hunter2\": 1}");
         return trial.report(true).failures().stream()
                 .map(failure -> failure.path() + ": " + failure.expected())

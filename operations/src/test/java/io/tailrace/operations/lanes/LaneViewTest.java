@@ -41,7 +41,7 @@ class LaneViewTest {
 
     @Test
     void rowsOfTwoPartitionsWaitForOneDestinationAtTheSamePlace() {
-        LaneView<Boolean> view = viewOf((lane, place) -> true);
+        LaneView<Boolean> view = viewOf((_, _) -> true);
         view.apply(record(DESTINATION, at(7, 0), RowState.WAITING));
         view.apply(record(DESTINATION, at(7, 1), RowState.WAITING));
         assertThat(view.lane(DESTINATION)).hasSize(2);
@@ -53,7 +53,7 @@ class LaneViewTest {
     @Test
     void fullViewLeavesOutNewRowsOnly() {
         LaneView<Integer> view =
-                new LaneView<>(StoredValues::changelogKey, (lane, place) -> true, ConsumerRecord::partition, 1);
+                new LaneView<>(StoredValues::changelogKey, (_, _) -> true, ConsumerRecord::partition, 1);
         assertThat(view.apply(record(ORDER, at(1, 0), RowState.WAITING))).isTrue();
         assertThat(view.apply(record(ORDER, at(2, 0), RowState.WAITING))).isFalse();
         assertThat(view.apply(record(ORDER, at(1, 0), RowState.STOPPED))).isTrue();

@@ -25,9 +25,8 @@ class BacklogSampleTest {
     void countsTheRowsThatAnExecutorHoldsBehindEachKey() {
         List<Long> heads = LongStream.range(0, KEYS).boxed().toList();
 
-        assertThat(estimate(new OffsetMetadata(true, 0, END, heads), any -> true))
-                .isCloseTo(END, withinPercentage(5));
-        assertThat(estimate(new OffsetMetadata(true, 0, END, List.of(0L)), any -> true))
+        assertThat(estimate(new OffsetMetadata(true, 0, END, heads), _ -> true)).isCloseTo(END, withinPercentage(5));
+        assertThat(estimate(new OffsetMetadata(true, 0, END, List.of(0L)), _ -> true))
                 .isCloseTo(100, withinPercentage(5));
     }
 
@@ -38,7 +37,7 @@ class BacklogSampleTest {
                 .boxed()
                 .toList();
         var progress = new OffsetMetadata(true, 0, END, heads);
-        var sample = new BacklogSample(new PartitionBacklog(progress, 0, OptionalLong.of(0), 1, END), any -> true, 0);
+        var sample = new BacklogSample(new PartitionBacklog(progress, 0, OptionalLong.of(0), 1, END), _ -> true, 0);
         LongStream.range(0, 1_000).forEach(offset -> sample.add(record(offset, "hot")));
 
         assertThat(sample.unfinishedRows()).isEqualTo(END);
@@ -56,7 +55,7 @@ class BacklogSampleTest {
     @Test
     void findsLongJobsThatLieFarApart() {
         var progress = new OffsetMetadata(true, 0, END, List.of(0L, 3_001L));
-        var sample = new BacklogSample(new PartitionBacklog(progress, 0, OptionalLong.of(0), 1, END), any -> true, 0);
+        var sample = new BacklogSample(new PartitionBacklog(progress, 0, OptionalLong.of(0), 1, END), _ -> true, 0);
         LongStream.range(0, 1_000).forEach(offset -> sample.add(record(offset, "key-" + offset)));
         assertThat(sample.front().restSinceMs()).as("before the second is read").isPresent();
 

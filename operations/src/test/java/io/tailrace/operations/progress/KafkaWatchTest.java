@@ -43,7 +43,7 @@ class KafkaWatchTest {
             assertThat(reads.get()).as("not reusable").isEqualTo(4);
 
             Supplier<Integer> missing =
-                    watch.onChange(List.of(topic + ".missing"), new AtomicInteger()::incrementAndGet, any -> true);
+                    watch.onChange(List.of(topic + ".missing"), new AtomicInteger()::incrementAndGet, _ -> true);
             assertThat(missing.get()).isEqualTo(1);
             assertThat(missing.get()).isEqualTo(2);
         }

@@ -28,7 +28,7 @@ class SubscriptionRowsTest {
         long reads = ReadCounts.during(stack, "tailrace.delivery", () -> {
             try (Connection connection = stack.connect()) {
                 connection.setAutoCommit(false);
-                new SubscriptionRows(connection, TableNames.DEFAULT, "old").handOverTo("new", copied -> {});
+                new SubscriptionRows(connection, TableNames.DEFAULT, "old").handOverTo("new", _ -> {});
                 connection.commit();
             }
         });

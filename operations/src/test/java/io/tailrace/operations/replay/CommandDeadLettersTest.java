@@ -336,7 +336,7 @@ class CommandDeadLettersTest {
         dlq.add(Topics.COMMANDS, DEAD, "k", "inline", "{}");
         dlq.add(Topics.COMMANDS, GONE, "k", "inline", "{}");
         List<DeadLetter> letters = deadLetters.list(Topics.COMMANDS, DeadLetterFilter.ALL);
-        CommandDeadLetters failing = new CommandDeadLetters(config, REQUEST, rows -> {
+        CommandDeadLetters failing = new CommandDeadLetters(config, REQUEST, _ -> {
             throw new KafkaException("the broker is away");
         });
         ActionReport report = failing.replay(letters, Replay.Conditions.NONE);
@@ -418,7 +418,7 @@ class CommandDeadLettersTest {
                     admin.describeTopics(ours).allTopicNames().get().values().stream()
                             .flatMap(topic -> topic.partitions().stream()
                                     .map(each -> new TopicPartition(topic.name(), each.partition())))
-                            .collect(toMap(partition -> partition, partition -> OffsetSpec.latest()));
+                            .collect(toMap(partition -> partition, _ -> OffsetSpec.latest()));
             return admin.listOffsets(partitions).all().get().entrySet().stream()
                     .collect(toMap(Map.Entry::getKey, end -> end.getValue().offset()));
         }

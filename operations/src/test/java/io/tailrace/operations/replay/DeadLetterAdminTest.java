@@ -103,7 +103,7 @@ class DeadLetterAdminTest {
 
         assertThat(IntStream.range(0, 4)
                         .parallel()
-                        .mapToObj(call -> deadLetters.listWithoutPayloads(Topics.EVENTS, DeadLetterFilter.ALL)))
+                        .mapToObj(_ -> deadLetters.listWithoutPayloads(Topics.EVENTS, DeadLetterFilter.ALL)))
                 .allSatisfy(letters -> {
                     assertThat(ids(letters)).containsExactly("row-0", "row-2", "row-3");
                     assertThat(letters.get(0)).as("not read again").isSameAs(first);
@@ -188,7 +188,7 @@ class DeadLetterAdminTest {
         DeadLetterActionRecords records = new DeadLetterActionRecords(config, REQUEST);
         AtomicInteger batches = new AtomicInteger();
 
-        Replay.ActionReport report = new DeadLetterTransactions(config, Topics.EVENTS, REQUEST, 1, letter -> 0)
+        Replay.ActionReport report = new DeadLetterTransactions(config, Topics.EVENTS, REQUEST, 1, _ -> 0)
                 .run(() -> deadLetters.list(Topics.EVENTS, DeadLetterFilter.ALL.withLimit(2)), batch -> {
                     if (batches.incrementAndGet() == 2) {
                         throw new InvalidTxnStateException("aborted");

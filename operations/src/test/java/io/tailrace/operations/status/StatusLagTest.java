@@ -58,7 +58,7 @@ class StatusLagTest {
     private static void awaitLag(TailraceConfig config, Lag expected) {
         StatusCollector status = new StatusCollector(config, Clock.systemUTC());
         await().atMost(Duration.ofMinutes(1))
-                .untilAsserted(() -> assertThat(status.collect(source -> Optional.of("unused"), Optional.empty())
+                .untilAsserted(() -> assertThat(status.collect(_ -> Optional.of("unused"), Optional.empty())
                                 .lags()
                                 .value()
                                 .orElse(List.of()))

@@ -67,7 +67,7 @@ class OffsetLookupWarningsTest {
             assertThat(scan.startOffsets()).containsOnly(0L);
         }
         try (RawEventScan scan = new RawEventScan(config, billing)) {
-            scan.read(new TimeWindow(Instant.EPOCH, Instant.now()), events -> {});
+            scan.read(new TimeWindow(Instant.EPOCH, Instant.now()), _ -> {});
         }
         assertNoWarning();
     }

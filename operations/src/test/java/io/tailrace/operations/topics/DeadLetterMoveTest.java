@@ -55,13 +55,13 @@ class DeadLetterMoveTest {
         Map<String, List<String>> before = logByRow(stack, topic);
 
         try (Admin admin = stack.admin();
-                RecordMover mover = RecordMover.open(config.kafka(), config, OperationsKey.MOVE, records -> {})) {
+                RecordMover mover = RecordMover.open(config.kafka(), config, OperationsKey.MOVE, _ -> {})) {
             DeadLetterMove move = new DeadLetterMove(admin, Inventory.read(admin, config), 4, Clock.systemUTC());
             assertThat(move.obstacles()).isEmpty();
             move.prepare();
             mover.store(move.plan());
-            move.run(mover, message -> {});
-            move.run(mover, message -> {});
+            move.run(mover, _ -> {});
+            move.run(mover, _ -> {});
 
             assertThat(move.obstacles()).singleElement().asString().contains("holds other records");
             assertThat(AdminCalls.topicSetting(admin, topic, "min.compaction.lag.ms"))

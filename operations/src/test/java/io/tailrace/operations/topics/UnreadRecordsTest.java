@@ -53,14 +53,14 @@ class UnreadRecordsTest {
         write(config, IntStream.range(0, count).mapToObj(n -> record(topic, MOVES, n + filler, headers -> headers)));
         AtomicInteger batches = new AtomicInteger();
 
-        assertThatThrownBy(() -> copy(config, topic, OffsetMetadata.offsetOnly(0), count, records -> {
+        assertThatThrownBy(() -> copy(config, topic, OffsetMetadata.offsetOnly(0), count, _ -> {
                     if (batches.incrementAndGet() == 2) {
                         throw new IllegalStateException("killed");
                     }
                 }))
                 .hasMessage("killed");
-        copy(config, topic, OffsetMetadata.offsetOnly(0), count, records -> {});
-        copy(config, topic, OffsetMetadata.offsetOnly(0), count, records -> {});
+        copy(config, topic, OffsetMetadata.offsetOnly(0), count, _ -> {});
+        copy(config, topic, OffsetMetadata.offsetOnly(0), count, _ -> {});
 
         assertThat(stack.reader().uncommitted().read(topic)).hasSizeGreaterThan(2 * count);
         assertThat(values(stack, topic, 2))
@@ -82,7 +82,7 @@ class UnreadRecordsTest {
                         record(topic, MOVES, "foreign", headers -> headers.put(HeaderName.CE_SOURCE, "shop/other")),
                         record(topic, MOVES, "forwarded", headers -> headers.put(HeaderName.FORWARDED_BY, "1"))));
 
-        copy(config, topic, new OffsetMetadata(false, 1, 4, List.of(1L)), 7, records -> {});
+        copy(config, topic, new OffsetMetadata(false, 1, 4, List.of(1L)), 7, _ -> {});
 
         assertThat(values(stack, topic, 0).stream().skip(7)).containsExactly("unread", "forwarded");
         assertThat(values(stack, topic, 2)).containsExactly("unfinished", "behind it");
@@ -94,7 +94,7 @@ class UnreadRecordsTest {
         String topic = stack.createTopic("events.retry", 4);
         write(config, Stream.of(record(topic, MOVES, "", headers -> headers.put(HeaderName.CONTROL, "forget"))));
 
-        copy(config, topic, OffsetMetadata.offsetOnly(0), 1, records -> {});
+        copy(config, topic, OffsetMetadata.offsetOnly(0), 1, _ -> {});
 
         assertThat(stack.reader().read(topic))
                 .filteredOn(record -> record.value() == null)

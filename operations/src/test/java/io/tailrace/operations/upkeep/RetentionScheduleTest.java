@@ -19,7 +19,7 @@ class RetentionScheduleTest {
     void passThatCannotBeginCountsAsBlocked(Stack stack) throws Exception {
         SimpleMeterRegistry registry = new SimpleMeterRegistry();
         UpkeepMetrics metrics = new UpkeepMetrics(registry, "shop", List.of(), () -> true);
-        RetentionSchedule schedule = new RetentionSchedule(Duration.ofHours(1), metrics, pace -> {
+        RetentionSchedule schedule = new RetentionSchedule(Duration.ofHours(1), metrics, _ -> {
             throw new TimeoutException("the subscriptions are unknown");
         });
 

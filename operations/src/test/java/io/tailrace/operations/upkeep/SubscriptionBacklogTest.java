@@ -132,7 +132,7 @@ class SubscriptionBacklogTest {
                         IntStream.of(events).mapToObj(n -> id(n)).toList());
         assertThat(progress().backlog()).isEqualTo(events.length);
         List<StatusCollector.Lag> lags = new StatusCollector(config, Clock.systemUTC())
-                .collect(source -> Optional.of("unused"), Optional.empty())
+                .collect(_ -> Optional.of("unused"), Optional.empty())
                 .lags()
                 .value()
                 .orElseThrow();

@@ -166,7 +166,7 @@ final class JudgeCase {
     }
 
     JudgeCase withPatternEndedAt(long millis) {
-        spans.replaceAll((pattern, span) -> span.endedAt(Instant.ofEpochMilli(millis)));
+        spans.replaceAll((_, span) -> span.endedAt(Instant.ofEpochMilli(millis)));
         return this;
     }
 
@@ -244,6 +244,6 @@ final class JudgeCase {
                         1,
                         CONFIG.executor().retry()),
                 Optional.of(new Enrollment(BILLING, OnDeadLetter.AUTO, spans, patterns, true, catchUp))
-                        .filter(any -> isEnrolled));
+                        .filter(_ -> isEnrolled));
     }
 }

@@ -52,7 +52,7 @@ class LedgerTest {
                         5,
                         6,
                         DETAILS.get(i % DETAILS.size()));
-                added.computeIfAbsent(fact.id(), id -> new ArrayList<>()).add(fact);
+                added.computeIfAbsent(fact.id(), _ -> new ArrayList<>()).add(fact);
                 ledger.add(fact);
             }
             ledger.drain(facts -> {

@@ -35,12 +35,9 @@ class TablesTest {
         long reads = ReadCounts.during(stack, "tailrace.outbox", () -> {
             try (Connection connection = stack.connect();
                     VerifyRound round = VerifyRound.last(since, Long.MAX_VALUE, Set.of(), false)) {
-                new Tables(
-                                connection,
-                                config,
-                                new Progress(line -> {}, new WorkThrottle(Duration.ZERO), new StopSignal()))
+                new Tables(connection, config, new Progress(_ -> {}, new WorkThrottle(Duration.ZERO), new StopSignal()))
                         .readInserted(
-                                Topics.EVENTS, round, System.currentTimeMillis(), 0, row -> found.incrementAndGet());
+                                Topics.EVENTS, round, System.currentTimeMillis(), 0, _ -> found.incrementAndGet());
             }
         });
 

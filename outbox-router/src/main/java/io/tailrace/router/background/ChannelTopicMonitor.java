@@ -94,7 +94,7 @@ public final class ChannelTopicMonitor {
                 admin,
                 config.kafka().bootstrapServers(),
                 topic -> RouterTopology.subscriptionOf(topic, topics).isPresent(),
-                any -> false);
+                _ -> false);
         this.losses = new TopicLosses(config);
         this.states = states;
         this.metrics = metrics;
@@ -273,7 +273,7 @@ public final class ChannelTopicMonitor {
     private boolean create(TopicSpec spec) {
         String topic = spec.name();
         if (config.topics().autoCreate() && beingCreated.add(topic)) {
-            provisioner.createAsync(spec, CREATE_TIMEOUT).whenComplete((ignored, error) -> {
+            provisioner.createAsync(spec, CREATE_TIMEOUT).whenComplete((_, error) -> {
                 if (error != null) {
                     creationFailures.put(topic, KafkaErrors.describe(error, config.kafka(), "Create"));
                 }

@@ -140,7 +140,7 @@ public final class DeadLetterMonitor implements AutoCloseable {
                     .map(TopicPartition::topic)
                     .distinct()
                     .forEach(this::forget);
-        } catch (TimeoutException | UnknownTopicOrPartitionException ignored) {
+        } catch (TimeoutException | UnknownTopicOrPartitionException _) {
             // A topic is not visible yet or was just deleted, or Kafka is down. The router reports both.
         }
         return POLL_INTERVAL;

@@ -116,8 +116,8 @@ public final class RouterBacklogMonitor implements AutoCloseable {
                 reader,
                 ScanLimit.idle(READ_TIMEOUT),
                 MAX_SAMPLE_ROWS,
-                record -> count(
-                        samples.computeIfAbsent(TopicScanner.partitionOf(record), any -> new HashMap<>()), record));
+                record ->
+                        count(samples.computeIfAbsent(TopicScanner.partitionOf(record), _ -> new HashMap<>()), record));
         Map<String, Backlog> backlogs = new HashMap<>();
         measured.forEach(
                 (partition, whole) -> extrapolate(samples.getOrDefault(partition, Map.of()), whole.sampleFactor())

@@ -212,7 +212,7 @@ public final class TopicTrimmer implements AutoCloseable {
         if (!toDelete.isEmpty()) {
             try {
                 AdminCalls.await(admin.deleteRecords(toDelete).all());
-            } catch (TopicAuthorizationException e) {
+            } catch (TopicAuthorizationException _) {
                 throw new KafkaException("this user may not delete its records. "
                         + KafkaErrors.grantAdvice("<broker>", "Delete", "--topic " + topic));
             }
@@ -258,7 +258,7 @@ public final class TopicTrimmer implements AutoCloseable {
     private Map<TopicPartition, Long> committed(String group) {
         try {
             return GroupProgress.read(admin, group).finishedUpTo();
-        } catch (GroupAuthorizationException e) {
+        } catch (GroupAuthorizationException _) {
             throw new KafkaException("this user may not describe a consumer group that reads the topic. "
                     + KafkaErrors.grantAdvice("<broker>", "Describe", "--group " + group));
         }

@@ -147,7 +147,7 @@ public final class RecordDecoder {
         }
         try {
             return Place.ifInRange(Integer.parseInt(text), record.offset());
-        } catch (NumberFormatException e) {
+        } catch (NumberFormatException _) {
             return Optional.empty();
         }
     }

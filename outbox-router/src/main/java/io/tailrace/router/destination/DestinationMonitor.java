@@ -126,7 +126,7 @@ public final class DestinationMonitor implements DestinationLookup, AutoCloseabl
             RouterMetrics metrics) {
         this.bootstrapServers = monitored.kafka().bootstrapServers();
         this.view = new TopicView(monitored.kafka(), CHECK_INTERVAL);
-        this.check = new TopicWritabilityCheck(admin, bootstrapServers, any -> false, destinations::containsKey);
+        this.check = new TopicWritabilityCheck(admin, bootstrapServers, _ -> false, destinations::containsKey);
         this.wrongSettings = monitored.wrongSettings();
         this.internalTopics = monitored.internalTopics().stream()
                 .collect(Collectors.toUnmodifiableMap(TopicSpec::name, spec -> spec));
@@ -144,7 +144,7 @@ public final class DestinationMonitor implements DestinationLookup, AutoCloseabl
     public DestinationStatus of(String topic) {
         TrackedDestination tracked = destinations.get(topic);
         if (tracked == null) {
-            tracked = destinations.computeIfAbsent(topic, any -> new TrackedDestination());
+            tracked = destinations.computeIfAbsent(topic, _ -> new TrackedDestination());
             loop.wake();
         }
         tracked.requestedAt = monotonicMillis();
@@ -228,7 +228,7 @@ public final class DestinationMonitor implements DestinationLookup, AutoCloseabl
 
     /** No row waits for the topic, so a failure is no fault. The first event tries again, and reports it. */
     private void createAhead(String topic) {
-        provisioner.createAsync(specFactory.apply(topic), CREATE_TIMEOUT).whenComplete((ignored, error) -> {
+        provisioner.createAsync(specFactory.apply(topic), CREATE_TIMEOUT).whenComplete((_, error) -> {
             if (error != null) {
                 LOG.debug("Destination {} was not created ahead of its first event", topic, error);
             }
@@ -330,7 +330,7 @@ public final class DestinationMonitor implements DestinationLookup, AutoCloseabl
     /** Asynchronous, so that a slow creation does not delay the checks of other topics. */
     private void createTopic(String topic, TrackedDestination tracked) {
         tracked.isBeingCreated = true;
-        provisioner.createAsync(specFactory.apply(topic), CREATE_TIMEOUT).whenComplete((ignored, error) -> {
+        provisioner.createAsync(specFactory.apply(topic), CREATE_TIMEOUT).whenComplete((_, error) -> {
             tracked.isBeingCreated = false;
             if (error == null) {
                 // Check the new topic at once.

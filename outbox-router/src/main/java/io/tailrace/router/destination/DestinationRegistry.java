@@ -65,7 +65,7 @@ public final class DestinationRegistry implements AutoCloseable {
             return true;
         }
         Change change = changes.merge(
-                topic, new Change(writable, System.nanoTime()), (old, any) -> new Change(writable, old.sinceNanos()));
+                topic, new Change(writable, System.nanoTime()), (old, _) -> new Change(writable, old.sinceNanos()));
         // Events wait for added partitions too: another router may have moved their keys there already. If the record
         // takes too long, the previous count stays in use.
         boolean hasGrown = known != null && known.topicId().equals(writable.topicId());

@@ -128,7 +128,7 @@ public final class SchemaIds implements SchemaLookup {
         Entry entry = entries.get(key);
         if (entry == null) {
             entry = entries.computeIfAbsent(
-                    key, any -> new Entry(topic, contract, source.subjects().apply(topic, contract), clock.millis()));
+                    key, _ -> new Entry(topic, contract, source.subjects().apply(topic, contract), clock.millis()));
             onNeeded.run();
         }
         SchemaStatus status = entry.status;

@@ -62,9 +62,7 @@ public final class SchemaMonitor implements AutoCloseable {
         if (ids != null) {
             return new ContractCheck(checked, contracts::encodes, ids);
         }
-        return checked.all().isEmpty()
-                ? ContractCheck.NONE
-                : new ContractCheck(checked, topic -> false, SchemaLookup.NONE);
+        return checked.all().isEmpty() ? ContractCheck.NONE : new ContractCheck(checked, _ -> false, SchemaLookup.NONE);
     }
 
     /** Describes the schemas that rows wait for in one line; empty if there are none. */

@@ -16,7 +16,7 @@ import java.util.function.Consumer;
  */
 record Plan(List<OutgoingRecord> records, Consumer<WorkBudget> laneChange, Runnable after) {
 
-    static final Plan NONE = new Plan(List.of(), budget -> {}, () -> {});
+    static final Plan NONE = new Plan(List.of(), _ -> {}, () -> {});
 
     static Plan send(List<OutgoingRecord> records, Runnable after) {
         return new Plan(records, NONE.laneChange, after);

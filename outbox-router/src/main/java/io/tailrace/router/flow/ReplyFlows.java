@@ -84,12 +84,12 @@ final class ReplyFlows {
         if (removeAbsent(name)) {
             task.lanes.wakeAll(key -> key.channel().equals(name), task.now());
         }
-        return flows.computeIfAbsent(name, any -> new ReplyFlow(name, task));
+        return flows.computeIfAbsent(name, _ -> new ReplyFlow(name, task));
     }
 
     @Nullable
     ReplyFlow find(String name) {
-        return learned.contains(name) ? flows.computeIfAbsent(name, any -> new ReplyFlow(name, task)) : flows.get(name);
+        return learned.contains(name) ? flows.computeIfAbsent(name, _ -> new ReplyFlow(name, task)) : flows.get(name);
     }
 
     /** Dispatching to a topic that cannot be written would stop the task. */
@@ -106,7 +106,7 @@ final class ReplyFlows {
             task.lanes.onTimer(timer.lane(), timer.at(), now, flow, budget);
             return;
         }
-        long unusableMillis = now - unusableSince.computeIfAbsent(name, any -> now);
+        long unusableMillis = now - unusableSince.computeIfAbsent(name, _ -> now);
         if (flow != null && (configured.contains(name) || unusableMillis < REMOVED_AFTER_MILLIS)) {
             long wait = Math.max(MIN_UNUSABLE_WAIT_MILLIS, Math.min(MIN_WAIT_MILLIS, unusableMillis));
             task.lanes.postpone(timer.lane(), timer.at(), now + wait);

@@ -131,8 +131,8 @@ public final class LaneScheduler {
 
     /** Deletes the lanes of a subscription with their rows, within the budget. Returns whether all are deleted. */
     public boolean deleteSubscription(String subscription, long now, WorkBudget budget) {
-        return store.visit((key, lane) ->
-                !key.channel().equals(subscription) || deleteRows(LaneChange.of(store, key, now), budget));
+        return store.visit(
+                (key, _) -> !key.channel().equals(subscription) || deleteRows(LaneChange.of(store, key, now), budget));
     }
 
     private static boolean deleteRows(LaneChange change, WorkBudget budget) {
@@ -315,7 +315,7 @@ public final class LaneScheduler {
     }
 
     private static Place nextPlace(LaneChange change, Place place, int rows) {
-        LaneRow next = change.first(Lane.successor(place), any -> true);
+        LaneRow next = change.first(Lane.successor(place), _ -> true);
         if (next == null) {
             throw change.inconsistency("counts " + rows + " more rows, but has none");
         }

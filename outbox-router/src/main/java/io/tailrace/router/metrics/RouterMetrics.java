@@ -145,7 +145,7 @@ public final class RouterMetrics {
 
     /** Returns the gauges of a channel's dead letters. The first call registers them, and the channel's counters. */
     public DeadLetterMetrics deadLetters(String channel) {
-        return deadLetters.computeIfAbsent(channel, any -> {
+        return deadLetters.computeIfAbsent(channel, _ -> {
             registerChannel(channel);
             return new DeadLetterMetrics(registry, clock, channel);
         });
@@ -208,7 +208,7 @@ public final class RouterMetrics {
     }
 
     public void recordDeadLetter(String channel, @Nullable String name, Reason reason) {
-        String validName = RowName.command(name == null ? "" : name).match(RowName::text, problem -> Subject.INVALID);
+        String validName = RowName.command(name == null ? "" : name).match(RowName::text, _ -> Subject.INVALID);
         UncommittedActivity.before(activity).deadLetter(channel, validName, reason);
         deadLetterCounter(channel, reason).increment();
     }
@@ -276,7 +276,7 @@ public final class RouterMetrics {
         Counter known = routedByChannel.get(channel);
         return known != null
                 ? known
-                : routedByChannel.computeIfAbsent(channel, any -> counter("routed", "Rows routed", channel));
+                : routedByChannel.computeIfAbsent(channel, _ -> counter("routed", "Rows routed", channel));
     }
 
     private Counter retryCounter(String channel) {
@@ -290,7 +290,7 @@ public final class RouterMetrics {
     private Counter deadLetterCounter(String channel, Reason reason) {
         return counters.computeIfAbsent(
                 "dead.letters " + channel + ' ' + reason,
-                any -> Counter.builder(PREFIX + "dead.letters")
+                _ -> Counter.builder(PREFIX + "dead.letters")
                         .description("Rows that became dead letters")
                         .tag("x", channel)
                         .tag("reason", reason.text())
@@ -304,7 +304,7 @@ public final class RouterMetrics {
     private Counter counter(String name, String description, String channel) {
         return counters.computeIfAbsent(
                 name + ' ' + channel,
-                any -> Counter.builder(PREFIX + name)
+                _ -> Counter.builder(PREFIX + name)
                         .description(description)
                         .tag("x", channel)
                         .register(registry));

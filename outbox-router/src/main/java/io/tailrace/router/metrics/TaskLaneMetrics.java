@@ -79,7 +79,7 @@ public final class TaskLaneMetrics {
         // The instant may have been rounded down. Taking the nearest leaves every other key one at or before its own.
         Long counted = keysByBlockedAt.floorKey(blockedAt);
         if (counted != null) {
-            keysByBlockedAt.computeIfPresent(counted, (at, count) -> count == 1 ? null : count - 1);
+            keysByBlockedAt.computeIfPresent(counted, (_, count) -> count == 1 ? null : count - 1);
         }
     }
 

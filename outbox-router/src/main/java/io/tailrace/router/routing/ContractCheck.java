@@ -34,7 +34,7 @@ import java.util.stream.Collectors;
 public final class ContractCheck {
 
     /** Checks and encodes nothing. */
-    public static final ContractCheck NONE = new ContractCheck(Contracts.NONE, topic -> false, SchemaLookup.NONE);
+    public static final ContractCheck NONE = new ContractCheck(Contracts.NONE, _ -> false, SchemaLookup.NONE);
 
     private static final int MAX_CACHED_TOPICS = 4_096;
 

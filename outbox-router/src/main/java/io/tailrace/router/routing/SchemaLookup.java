@@ -8,7 +8,7 @@ import java.util.Map;
 public interface SchemaLookup {
 
     /** For a router that encodes no destination. */
-    SchemaLookup NONE = (topic, contract) -> {
+    SchemaLookup NONE = (topic, _) -> {
         throw new IllegalStateException("bug in the router: topic " + topic + " is not encoded");
     };
 

@@ -62,7 +62,7 @@ public record HistorySection(ByteStore store, Section section) {
     }
 
     public void forEachValue(Consumer<ByteReader> value) {
-        forEach((key, reader) -> value.accept(reader));
+        forEach((_, reader) -> value.accept(reader));
     }
 
     void forEach(BiConsumer<Bytes, ByteReader> action) {

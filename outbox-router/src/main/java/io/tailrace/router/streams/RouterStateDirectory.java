@@ -193,7 +193,7 @@ public final class RouterStateDirectory {
                                     + " variable ROCKSDB_SHAREDLIB_DIR or with -Djava.io.tmpdir")
                             .formatted(
                                     FailureKinds.causes(error)
-                                            .reduce((outer, inner) -> inner)
+                                            .reduce((_, inner) -> inner)
                                             .orElse(error),
                                     libraryDirectory()),
                     error);

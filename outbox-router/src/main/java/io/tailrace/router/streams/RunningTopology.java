@@ -111,7 +111,7 @@ public final class RunningTopology implements AutoCloseable {
             throw stateDirectory.translateError(e);
         }
         streams.setUncaughtExceptionHandler(failureHandler);
-        streams.setStateListener((newState, oldState) -> onStateChange(newState));
+        streams.setStateListener((newState, _) -> onStateChange(newState));
         gate.attach(streams);
         try {
             // Kafka Streams has locked the directory by now.

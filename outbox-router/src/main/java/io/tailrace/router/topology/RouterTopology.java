@@ -95,9 +95,9 @@ public final class RouterTopology {
                 .addStateStore(store(stores.apply(HISTORY_STORE)), ROUTER)
                 .<byte[], OutgoingRecord>addSink(
                         SINK,
-                        (key, outgoing, context) -> outgoing.topic(),
+                        (_, outgoing, _) -> outgoing.topic(),
                         new ByteArraySerializer(),
-                        (topic, outgoing) -> RouterSink.valueOf(outgoing),
+                        (_, outgoing) -> RouterSink.valueOf(outgoing),
                         ROUTER);
     }
 

@@ -205,8 +205,7 @@ public final class StreamThreadFailureHandler implements StreamsUncaughtExceptio
 
     /** Uses the root cause, whose message is the most specific. */
     private static String describe(Throwable error) {
-        Throwable root =
-                FailureKinds.causes(error).reduce((outer, inner) -> inner).orElse(error);
+        Throwable root = FailureKinds.causes(error).reduce((_, inner) -> inner).orElse(error);
         return root.getClass().getSimpleName() + ": " + root.getMessage() + KafkaErrors.advice(error);
     }
 }

@@ -79,7 +79,7 @@ final class SubscriptionIntake {
     void onAssigned(Collection<TopicPartition> partitions) {
         for (TopicPartition partition : partitions) {
             RouterTopology.subscriptionOf(partition.topic(), topics).ifPresent(name -> {
-                Input input = inputs.computeIfAbsent(name, any -> new Input());
+                Input input = inputs.computeIfAbsent(name, _ -> new Input());
                 input.partitions.add(partition);
                 dropPosition(input, partition);
             });
@@ -192,7 +192,7 @@ final class SubscriptionIntake {
     private void startOver(Input input) {
         UncommittedReplies.forget(input.partitions);
         consumer.commitSync(
-                input.partitions.stream().collect(Collectors.toMap(each -> each, each -> new OffsetAndMetadata(0))),
+                input.partitions.stream().collect(Collectors.toMap(each -> each, _ -> new OffsetAndMetadata(0))),
                 CALL_TIMEOUT);
         input.withoutPosition.addAll(input.partitions);
         input.needsVerifying = true;

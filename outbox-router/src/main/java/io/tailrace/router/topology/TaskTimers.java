@@ -28,8 +28,8 @@ final class TaskTimers {
      * cancelled or its task is paused, and the wait for it doubles with each poll.
      */
     long nanosUntilNext(long nowNanos) {
-        timers.replaceAll((task, timer) ->
-                timer.hasHadTurn() || timer.atNanos() - nowNanos > 0 ? timer : new Timer(nowNanos, true));
+        timers.replaceAll(
+                (_, timer) -> timer.hasHadTurn() || timer.atNanos() - nowNanos > 0 ? timer : new Timer(nowNanos, true));
         long least = Long.MAX_VALUE;
         for (Timer timer : timers.values()) {
             least = Math.min(least, Math.abs(timer.atNanos() - nowNanos));

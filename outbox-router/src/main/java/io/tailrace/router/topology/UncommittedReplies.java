@@ -91,7 +91,7 @@ public final class UncommittedReplies {
         try {
             Field field = owner.getDeclaredField(name);
             return field.trySetAccessible() ? field : null;
-        } catch (NoSuchFieldException e) {
+        } catch (NoSuchFieldException _) {
             return null;
         }
     }

@@ -61,11 +61,7 @@ class MissingRightsTest {
             deny(admin, topics.get(0), AclOperation.DELETE);
             deny(admin, topics.get(1), AclOperation.DELETE);
             TopicTrimmer trimmer = new TopicTrimmer(
-                    admin,
-                    readers,
-                    any -> Set.of(),
-                    Duration.ZERO,
-                    Clock.offset(Clock.systemUTC(), Duration.ofDays(1)));
+                    admin, readers, _ -> Set.of(), Duration.ZERO, Clock.offset(Clock.systemUTC(), Duration.ofDays(1)));
             assertThat(logOfTwoRuns(TopicTrimmer.class, trimmer::trim))
                     .containsOnlyOnce("--operation Delete --topic " + topics.get(0))
                     .containsOnlyOnce("--operation Delete --topic " + topics.get(1));

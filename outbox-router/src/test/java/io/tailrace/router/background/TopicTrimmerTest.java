@@ -63,7 +63,7 @@ class TopicTrimmerTest {
             commit(admin, prefix + "shop", partition, 8);
             Map<String, ReaderGroups> topics = Map.of(topic, new ReaderGroups(Set.of(prefix + "shop"), Set.of(prefix)));
 
-            new TopicTrimmer(admin, topics, any -> Set.of(), Duration.ofDays(1), Clock.systemUTC()).trim();
+            new TopicTrimmer(admin, topics, _ -> Set.of(), Duration.ofDays(1), Clock.systemUTC()).trim();
             assertThat(logStartOffset(admin, partition))
                     .as("all records are too recent")
                     .isZero();
@@ -71,13 +71,13 @@ class TopicTrimmerTest {
             Clock tomorrow = Clock.offset(Clock.systemUTC(), Duration.ofDays(2));
             Map<String, ReaderGroups> other =
                     Map.of(topic, new ReaderGroups(Set.of("another", prefix + "shop"), Set.of()));
-            new TopicTrimmer(admin, other, any -> Set.of(), Duration.ofDays(1), tomorrow).trim();
+            new TopicTrimmer(admin, other, _ -> Set.of(), Duration.ofDays(1), tomorrow).trim();
             assertThat(logStartOffset(admin, partition))
                     .as("one group has no offsets")
                     .isZero();
 
             commit(admin, prefix + "books", partition, 4);
-            new TopicTrimmer(admin, topics, any -> Set.of(), Duration.ofDays(1), tomorrow).trim();
+            new TopicTrimmer(admin, topics, _ -> Set.of(), Duration.ofDays(1), tomorrow).trim();
             assertThat(logStartOffset(admin, partition))
                     .as("offset of another process's group")
                     .isEqualTo(4);
@@ -144,7 +144,7 @@ class TopicTrimmerTest {
 
     private static void trimAfterDays(Admin admin, Map<String, ReaderGroups> topics, int days) {
         Clock later = Clock.offset(Clock.systemUTC(), Duration.ofDays(days));
-        new TopicTrimmer(admin, topics, any -> Set.of(), Duration.ofDays(1), later).trim();
+        new TopicTrimmer(admin, topics, _ -> Set.of(), Duration.ofDays(1), later).trim();
     }
 
     private static void write(Stack stack, String topic, int records) {

@@ -97,7 +97,7 @@ class DestinationMonitorTest {
         return new DestinationMonitor(
                 admin,
                 new DestinationMonitor.MonitoredTopics(
-                        List.of(), any -> Optional.empty(), catalog::destination, true, config.kafka()),
+                        List.of(), _ -> Optional.empty(), catalog::destination, true, config.kafka()),
                 new TopicProvisioner(creationAdmin, stack.bootstrapServers(), true),
                 new DestinationRegistry(config),
                 new RouterGroupMembership(admin, config)::checkCoordinator,

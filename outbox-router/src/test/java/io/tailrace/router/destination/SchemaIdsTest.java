@@ -222,7 +222,7 @@ class SchemaIdsTest {
         Contract harmless = load("sales.paid.v1.proto", text);
         Contract refused = load("sales.placed.v1.proto", text);
         answers.ids.putAll(Map.of(harmless.file(), 1, refused.file(), 1));
-        var source = new SchemaIds.Source(answers, URI.create("http://registry"), (topic, any) -> topic, answers);
+        var source = new SchemaIds.Source(answers, URI.create("http://registry"), (topic, _) -> topic, answers);
         ids = new SchemaIds(source, metrics, clock, () -> {});
         checked(harmless);
         answers.rules = List.of(new RegistryRule("protect", "ENCRYPT", true));

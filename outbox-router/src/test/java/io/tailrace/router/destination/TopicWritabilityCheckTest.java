@@ -33,7 +33,7 @@ class TopicWritabilityCheckTest {
         try (Admin admin = stack.admin();
                 TopicView view = new TopicView(new KafkaConfig(stack.bootstrapServers(), Map.of()), Duration.ZERO)) {
             TopicWritabilityCheck check =
-                    new TopicWritabilityCheck(admin, stack.bootstrapServers(), any -> false, destination::equals);
+                    new TopicWritabilityCheck(admin, stack.bootstrapServers(), _ -> false, destination::equals);
             await().atMost(Duration.ofMinutes(1))
                     .until(() -> check.fetchStates(both, view).values().stream()
                             .allMatch(each -> each.maxMessageBytes() == 2000));

@@ -56,7 +56,7 @@ final class InMemoryLaneStores implements LaneTimers {
     @Override
     public void add(LaneKey key, long at) {
         keys.put(key.toString(), key);
-        if (!timers.computeIfAbsent(at, any -> new TreeSet<>()).add(key.toString())) {
+        if (!timers.computeIfAbsent(at, _ -> new TreeSet<>()).add(key.toString())) {
             throw new AssertionError("duplicate timer of " + key + " at " + at);
         }
     }

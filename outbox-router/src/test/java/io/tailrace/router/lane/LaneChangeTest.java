@@ -38,7 +38,7 @@ class LaneChangeTest {
     @Test
     void exceptionBeforeWriteLeavesLaneUnchanged() {
         Lane lane = stores.get(LANE);
-        RowDispatcher thrower = (key, row) -> {
+        RowDispatcher thrower = (_, row) -> {
             if (row.place().equals(NEXT)) {
                 throw new IllegalStateException("a bug");
             }

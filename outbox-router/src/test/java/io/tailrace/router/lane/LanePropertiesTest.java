@@ -46,7 +46,7 @@ class LanePropertiesTest {
         LaneScheduler lanes = stores.lanes(WINDOW);
         List<Long> delivered = new ArrayList<>();
         Set<Long> dead = new HashSet<>();
-        RowDispatcher attempt = (key, row) -> Optional.of(attempt(row, random, delivered, dead, 0));
+        RowDispatcher attempt = (_, row) -> Optional.of(attempt(row, random, delivered, dead, 0));
         long now = 0;
         long rows = 5L + random.nextInt(40);
         for (long offset = 0; offset < rows; offset++) {
@@ -166,10 +166,10 @@ class LanePropertiesTest {
                 } else if (random.nextInt(5) == 0) {
                     rollback.run();
                     // The restarted router would detect a clock rollback since the commit.
-                    lanes.wakeAll(any -> true, now);
+                    lanes.wakeAll(_ -> true, now);
                 } else if (random.nextInt(50) == 0) {
                     now -= random.nextInt(1_000_000);
-                    lanes.wakeAll(any -> true, now);
+                    lanes.wakeAll(_ -> true, now);
                     tick();
                 }
                 if (random.nextInt(3) == 0) {

@@ -122,7 +122,7 @@ final class ReferenceLane {
     }
 
     private void enqueue(LaneEvent event, long notBefore, int waits, int revision) {
-        Row row = rows.computeIfAbsent(event.place(), any -> new Row());
+        Row row = rows.computeIfAbsent(event.place(), _ -> new Row());
         row.isDispatched = false;
         row.revision = revision;
         row.waits = waits;

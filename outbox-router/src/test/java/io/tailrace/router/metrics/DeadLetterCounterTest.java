@@ -39,7 +39,7 @@ class DeadLetterCounterTest {
                 ConsumerRecord<byte[], byte[]> record = randomRecord(random, channel);
                 counter.add(record);
                 list.add(record);
-                List<Reason> listed = list.live((reason, key) -> reason);
+                List<Reason> listed = list.live((reason, _) -> reason);
                 for (Reason reason : REASONS) {
                     double counted = registry.get("tailrace.dead.letters")
                             .tag("reason", reason.text())

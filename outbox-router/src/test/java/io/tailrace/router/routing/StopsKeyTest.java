@@ -64,7 +64,7 @@ class StopsKeyTest {
                 .toList();
         return new RoutingDecider(
                         () -> table,
-                        topic -> DestinationStatus.writable(1 << 20, 1),
+                        _ -> DestinationStatus.writable(1 << 20, 1),
                         ContractCheck.NONE,
                         new Subscribers(new Namespace("shop"), all, () -> Subscribers.Recorded.NONE))
                 .stopsKey(event);

@@ -91,7 +91,7 @@ class DueIndexTest {
             }
             assertThat(counted[0]).isEqualTo(expected.size());
         }
-        index.fire(now + 1_000, new WorkBudget(1_000, 1_000, () -> 0), due -> {});
+        index.fire(now + 1_000, new WorkBudget(1_000, 1_000, () -> 0), _ -> {});
         assertThat(store.entries).isEmpty();
         assertThat(history.values()).isEmpty();
         assertThat(counted[0]).isZero();
@@ -103,7 +103,7 @@ class DueIndexTest {
         Random random = new Random(seed);
         MemoryStore store = new MemoryStore();
         MemoryStore past = new MemoryStore();
-        DueIndex index = new DueIndex(store, past, count -> {});
+        DueIndex index = new DueIndex(store, past, _ -> {});
         List<String> sources = List.of("", "a", "b");
         Map<String, Long> time = new HashMap<>(Map.of("", 1L, "a", 1L, "b", 1L));
         Map<String, DueEntry.Command> waiting = new HashMap<>();
@@ -122,7 +122,7 @@ class DueIndexTest {
                 }
                 case 4 -> {
                     index.storeClocks();
-                    index = new DueIndex(store, past, count -> {});
+                    index = new DueIndex(store, past, _ -> {});
                     index.initialize();
                 }
                 default -> {
@@ -153,7 +153,7 @@ class DueIndexTest {
         Random random = new Random(seed);
         MemoryStore store = new MemoryStore();
         MemoryStore past = new MemoryStore();
-        DueIndex index = new DueIndex(store, past, count -> {});
+        DueIndex index = new DueIndex(store, past, _ -> {});
         Map<LaneKey, Long> waiting = new HashMap<>();
         long now = 20;
         for (int step = 0; step < 400; step++) {
@@ -167,7 +167,7 @@ class DueIndexTest {
                     waiting.put(lane, at);
                 }
                 case 8 -> {
-                    index = new DueIndex(store, past, count -> {});
+                    index = new DueIndex(store, past, _ -> {});
                     index.initialize();
                 }
                 default -> {
@@ -190,7 +190,7 @@ class DueIndexTest {
     @Test
     void timersLeapOverTheCommandsOfOneInstant() {
         MemoryStore store = new MemoryStore();
-        DueIndex index = new DueIndex(store, history, count -> {});
+        DueIndex index = new DueIndex(store, history, _ -> {});
         for (int i = 0; i < 1_000; i++) {
             index.add(command(5, i, "c" + i));
         }
@@ -206,11 +206,11 @@ class DueIndexTest {
     @Test
     void timersDoNotPassAgainOverCommandsThatWaitForASource() {
         MemoryStore store = new MemoryStore();
-        DueIndex index = new DueIndex(store, history, count -> {});
+        DueIndex index = new DueIndex(store, history, _ -> {});
         for (int i = 1; i <= 1_000; i++) {
             index.add(command(100 + i, i, "c" + i, "silent"));
         }
-        index.fire(5_000, new WorkBudget(10_000, 1_000, () -> 0), due -> {});
+        index.fire(5_000, new WorkBudget(10_000, 1_000, () -> 0), _ -> {});
         assertThat(index.awaitedSources()).containsExactly(Map.entry("silent", 101L));
 
         List<Long> fired = new ArrayList<>();
@@ -227,8 +227,8 @@ class DueIndexTest {
     @Test
     void namesASourceThatHasSentNothingSinceAnOlderReleaseStoredItsCommand() {
         MemoryStore store = new MemoryStore();
-        new DueIndex(store, new MemoryStore(), count -> {}).add(command(10, 1, "stored", "gone"));
-        DueIndex index = new DueIndex(store, history, count -> {});
+        new DueIndex(store, new MemoryStore(), _ -> {}).add(command(10, 1, "stored", "gone"));
+        DueIndex index = new DueIndex(store, history, _ -> {});
         index.initialize();
         List<DueEntry> fired = new ArrayList<>();
 
@@ -242,9 +242,9 @@ class DueIndexTest {
     @Test
     void removesLeftoversOfOlderReleaseOnStart() {
         MemoryStore store = new MemoryStore();
-        new DueIndex(store, new MemoryStore(), count -> {}).add(command(DueIndex.NOTHING_DUE, 1, "never"));
-        new DueIndex(new MemoryStore(), history, count -> {}).add(command(10, 2, "fired"));
-        DueIndex index = new DueIndex(store, history, count -> {});
+        new DueIndex(store, new MemoryStore(), _ -> {}).add(command(DueIndex.NOTHING_DUE, 1, "never"));
+        new DueIndex(new MemoryStore(), history, _ -> {}).add(command(10, 2, "fired"));
+        DueIndex index = new DueIndex(store, history, _ -> {});
         assertThat(index.isRedundant(command(20, 3, "fired"), false)).isFalse();
         index.initialize();
         assertThat(store.entries).isEmpty();
@@ -254,7 +254,7 @@ class DueIndexTest {
     @Test
     void scansStartAfterFiredEntries() {
         MemoryStore store = new MemoryStore();
-        DueIndex index = new DueIndex(store, history, count -> {});
+        DueIndex index = new DueIndex(store, history, _ -> {});
         for (int i = 0; i < 1_000; i++) {
             index.add(command(5, i, "c" + i));
         }
@@ -276,7 +276,7 @@ class DueIndexTest {
     @Test
     void firesEarlierEntryAddedDuringFiring() {
         MemoryStore store = new MemoryStore();
-        DueIndex index = new DueIndex(store, history, count -> {});
+        DueIndex index = new DueIndex(store, history, _ -> {});
         LaneKey lane = LaneKey.of("x", "s", "k", "-");
         index.add(command(10, 1, "first"));
         index.add(command(20, 2, "last"));
@@ -293,7 +293,7 @@ class DueIndexTest {
 
     @Test
     void firesEntryAddedWithinCurrentBatchInOrder() {
-        DueIndex index = new DueIndex(new MemoryStore(), history, count -> {});
+        DueIndex index = new DueIndex(new MemoryStore(), history, _ -> {});
         index.add(command(10, 1, "first"));
         index.add(command(20, 2, "last"));
         List<Long> fired = new ArrayList<>();

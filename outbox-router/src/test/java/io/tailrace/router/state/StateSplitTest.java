@@ -126,7 +126,7 @@ class StateSplitTest {
                     return;
                 }
                 split.split(store, entry.getKey(), entry.getValue())
-                        .forEach(write -> tasks.computeIfAbsent(write.partition(), any -> new Task())
+                        .forEach(write -> tasks.computeIfAbsent(write.partition(), _ -> new Task())
                                 .apply(write));
             }
         }
@@ -144,7 +144,7 @@ class StateSplitTest {
         static Task of(int partition, int count) {
             Task task = new Task();
             MemoryStore past = task.store(Store.PAST);
-            DueIndex due = new DueIndex(task.store(Store.DUE), past, commands -> {});
+            DueIndex due = new DueIndex(task.store(Store.DUE), past, _ -> {});
             new SourceEpochs(past).recordDispatch(SOURCE, new Place(2, 0));
             new FinishedRevisions(past).add(Topics.COMMANDS, SOURCE, "finished", 3);
             if (partition == PARENT) {
@@ -181,7 +181,7 @@ class StateSplitTest {
         }
 
         MemoryStore store(Store store) {
-            return stores.computeIfAbsent(store, any -> new MemoryStore());
+            return stores.computeIfAbsent(store, _ -> new MemoryStore());
         }
 
         Map<Bytes, Bytes> entries(Store store) {

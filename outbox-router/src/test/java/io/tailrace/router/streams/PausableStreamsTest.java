@@ -59,7 +59,7 @@ class PausableStreamsTest {
 
         @Override
         public void init(ProcessorContext<Void, Void> context) {
-            context.schedule(Duration.ofMillis(1), PunctuationType.WALL_CLOCK_TIME, now -> ticks.incrementAndGet());
+            context.schedule(Duration.ofMillis(1), PunctuationType.WALL_CLOCK_TIME, _ -> ticks.incrementAndGet());
         }
 
         @Override

@@ -79,7 +79,7 @@ class BurstTest {
             scheduleBurst(driver, false);
             driver.clock.advance(UNTIL_BURST);
             for (int poll = 0; poll < 2; poll++) {
-                pacer.poll(TICK, timeout -> ConsumerRecords.empty());
+                pacer.poll(TICK, _ -> ConsumerRecords.empty());
                 // Kafka Streams fires the timers after each record.
                 for (int n = 0; n < 10; n++) {
                     driver.sendEvent("event", "sales.order-placed", "k");

@@ -46,7 +46,7 @@ final class FaultyStores implements Function<String, KeyValueBytesStoreSupplier>
     @SuppressWarnings("unchecked")
     private KeyValueStore<Bytes, byte[]> faulty(KeyValueStore<Bytes, byte[]> store) {
         return (KeyValueStore<Bytes, byte[]>) Proxy.newProxyInstance(
-                getClass().getClassLoader(), new Class<?>[] {KeyValueStore.class}, (proxy, method, arguments) -> {
+                getClass().getClassLoader(), new Class<?>[] {KeyValueStore.class}, (_, method, arguments) -> {
                     boolean isWrite =
                             method.getName().equals("put") || method.getName().equals("delete");
                     if (isWrite && --writesLeft == 0) {

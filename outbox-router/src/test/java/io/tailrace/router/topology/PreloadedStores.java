@@ -28,7 +28,7 @@ final class PreloadedStores implements Function<String, KeyValueBytesStoreSuppli
     }
 
     Map<Bytes, byte[]> entriesOf(String store) {
-        return contents.computeIfAbsent(store, any -> new TreeMap<>());
+        return contents.computeIfAbsent(store, _ -> new TreeMap<>());
     }
 
     void put(String store, Bytes key, byte[] value) {
@@ -60,7 +60,7 @@ final class PreloadedStores implements Function<String, KeyValueBytesStoreSuppli
         return (KeyValueStore<Bytes, byte[]>) Proxy.newProxyInstance(
                 PreloadedStores.class.getClassLoader(),
                 new Class<?>[] {KeyValueStore.class},
-                (proxy, method, arguments) -> {
+                (_, method, arguments) -> {
                     if (READS.contains(method.getName())) {
                         reads++;
                     }

@@ -39,11 +39,11 @@ public final class RareCommitStreams {
         RouterContext context = new RouterContext(
                 config.topicNames(),
                 List.of(),
-                new RoutingDecider(new ReloadableRoutes(routes), topic -> DestinationStatus.writable(1 << 20, 1)),
+                new RoutingDecider(new ReloadableRoutes(routes), _ -> DestinationStatus.writable(1 << 20, 1)),
                 RowPolicies.of(config),
                 metrics,
                 Clock.systemUTC(),
-                channel -> true);
+                _ -> true);
         RouterOffsetInitializer offsets = new RouterOffsetInitializer(admin, config);
         offsets.ensureOffsets();
         Properties settings = StreamsSettings.of(config);
@@ -57,7 +57,7 @@ public final class RareCommitStreams {
                         () -> false,
                         new RejectionTracker(() -> 0),
                         destinations,
-                        new StreamThreadFailureHandler(() -> {}, thread -> {}, (state, detail) -> {}, () -> 0),
+                        new StreamThreadFailureHandler(() -> {}, _ -> {}, (_, _) -> {}, () -> 0),
                         offsets,
                         new Throttling("router", System::nanoTime),
                         config));

@@ -187,7 +187,7 @@ class RecordFailureTest {
     private RouterContext dependencies(RoutesConfig routes) {
         RetryPolicy retry = new RetryPolicy(Duration.ofSeconds(10), Duration.ofSeconds(300), 5);
         RoutingTable compiled = RoutingTable.compile(routes, retry, topics, List.of(), new ArrayList<>());
-        RoutingDecider decider = new RoutingDecider(() -> compiled, topic -> DestinationStatus.writable(1 << 20, 1));
+        RoutingDecider decider = new RoutingDecider(() -> compiled, _ -> DestinationStatus.writable(1 << 20, 1));
         return new RouterContext(
                 topics,
                 List.of(),
@@ -198,7 +198,7 @@ class RecordFailureTest {
                         new DeadLetterFormat(2 << 20, false)),
                 new RouterMetrics(new SimpleMeterRegistry(), InstantSource.system()),
                 this::now,
-                any -> true);
+                _ -> true);
     }
 
     /** Kafka Streams revives a corrupted task with the same processor and keeps its punctuators. */

@@ -156,7 +156,7 @@ public final class RouterTestDriver implements AutoCloseable {
         RowPolicies rowRules = new RowPolicies(new InputLimits(instance.maxBytes()), redaction, DEAD_LETTER_FORMAT);
         Properties settings = StreamsSettings.of(config);
         RouterContext routerContext = new RouterContext(
-                topics, instance.subscriptions(), decider, rowRules, metrics, clock, any -> canDispatch);
+                topics, instance.subscriptions(), decider, rowRules, metrics, clock, _ -> canDispatch);
         driver = new TopologyTestDriver(RouterTopology.build(routerContext, stores), settings, START);
     }
 

@@ -32,7 +32,7 @@ class StreamThreadFailureHandlerTest {
                 }
             },
             thread -> calls.add("left " + thread),
-            (state, reason) -> states.add(state),
+            (state, _) -> states.add(state),
             now::get);
 
     /** The failed thread's open transaction blocks readers until the thread ends. */

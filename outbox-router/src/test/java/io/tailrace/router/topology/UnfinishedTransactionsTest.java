@@ -70,7 +70,7 @@ class UnfinishedTransactionsTest {
                         new Throttling("router", System::nanoTime))) {
             CompletableFuture<Exception> failure = new CompletableFuture<>();
             var _ = producer.send(
-                    new ProducerRecord<>("missing", 0, null, new byte[1]), (sent, error) -> failure.complete(error));
+                    new ProducerRecord<>("missing", 0, null, new byte[1]), (_, error) -> failure.complete(error));
 
             assertThat(failure.join())
                     .isExactlyInstanceOf(KafkaException.class)
@@ -133,7 +133,7 @@ class UnfinishedTransactionsTest {
         String topic = stack.createTopic("commands", 1);
         producer.initTransactions();
         producer.beginTransaction();
-        AdminCalls.await(producer.send(new ProducerRecord<>(topic, 0, null, new byte[1]), (sent, error) -> {}));
+        AdminCalls.await(producer.send(new ProducerRecord<>(topic, 0, null, new byte[1]), (_, _) -> {}));
         return topic;
     }
 

@@ -42,7 +42,7 @@ public final class ProofReplayer {
 
     /** The ids of replayed rows, once for each replay. */
     public List<String> replayedIds(String channel) {
-        return idsByChannel.computeIfAbsent(channel, any -> new ArrayList<>());
+        return idsByChannel.computeIfAbsent(channel, _ -> new ArrayList<>());
     }
 
     /** A sentence for each replay that did not complete. */

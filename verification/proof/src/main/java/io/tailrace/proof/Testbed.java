@@ -167,7 +167,7 @@ public final class Testbed implements AutoCloseable {
     /** Runs the check of {@code tailrace verify} over all rows of the proof. */
     public VerifyReport verify(RoutesConfig routes) {
         log("Verifying all rows, as tailrace verify does");
-        return new Verifier(config, Clock.systemUTC(), line -> {})
+        return new Verifier(config, Clock.systemUTC(), _ -> {})
                 .run(new VerifyRequest(TimeWindow.UNBOUNDED, routes, Set.of(), timeout, Long.MAX_VALUE));
     }
 

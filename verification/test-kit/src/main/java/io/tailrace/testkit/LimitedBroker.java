@@ -134,7 +134,7 @@ public final class LimitedBroker implements AutoCloseable {
     private static final class Limits {
         private final Map<String, Integer> compacted = new HashMap<>();
         private int maxCompacted = Integer.MAX_VALUE;
-        private IntPredicate isRefused = any -> false;
+        private IntPredicate isRefused = _ -> false;
         private int logins;
         private int refusedLogins;
 

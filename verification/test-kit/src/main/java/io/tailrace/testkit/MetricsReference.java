@@ -20,7 +20,7 @@ public final class MetricsReference {
     public static void assertListed(String heading, MeterRegistry registry) throws IOException {
         Map<String, Set<String>> labels = new TreeMap<>();
         meters(registry)
-                .forEach(id -> labels.computeIfAbsent(prometheus(id), name -> new TreeSet<>())
+                .forEach(id -> labels.computeIfAbsent(prometheus(id), _ -> new TreeSet<>())
                         .addAll(id.getTags().stream().map(Tag::getKey).toList()));
         Set<String> common = new TreeSet<>(labels.values().iterator().next());
         labels.values().forEach(common::retainAll);

@@ -56,7 +56,7 @@ public final class SenderPause {
                     while (deadline - System.nanoTime() > 0) {
                         wait(PAUSE_MILLIS);
                     }
-                } catch (InterruptedException e) {
+                } catch (InterruptedException _) {
                     Thread.currentThread().interrupt();
                 }
             }

@@ -171,7 +171,7 @@ public final class TcpProxy implements AutoCloseable {
                     Socket client = socket.accept();
                     startDaemon("proxy connect " + port, () -> connect(client));
                 }
-            } catch (IOException e) {
+            } catch (IOException _) {
                 // The listener was closed by refuse() or close().
             }
         });
@@ -200,7 +200,7 @@ public final class TcpProxy implements AutoCloseable {
                     reset(server);
                 }
             }
-        } catch (IOException e) {
+        } catch (IOException _) {
             reset(client);
             reset(server);
         }
@@ -226,7 +226,7 @@ public final class TcpProxy implements AutoCloseable {
                 unregister(from);
                 unregister(to);
             }
-        } catch (IOException e) {
+        } catch (IOException _) {
             reset(from);
             reset(to);
         }
@@ -239,7 +239,7 @@ public final class TcpProxy implements AutoCloseable {
                     || ((silenced.contains(localPort) || dead.contains(from)) && state != State.CLOSED)) {
                 try {
                     lock.wait();
-                } catch (InterruptedException e) {
+                } catch (InterruptedException _) {
                     Thread.currentThread().interrupt();
                     return false;
                 }
@@ -256,7 +256,7 @@ public final class TcpProxy implements AutoCloseable {
         try {
             socket.setSoLinger(true, 0);
             socket.close();
-        } catch (IOException e) {
+        } catch (IOException _) {
             // The socket is already closed.
         }
     }

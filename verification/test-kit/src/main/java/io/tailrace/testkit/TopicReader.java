@@ -89,8 +89,8 @@ public final class TopicReader {
     public int countAfter(int expected, Duration timeout, String topic) {
         AtomicInteger read = new AtomicInteger();
         try (TopicScan scan = scan(topic)) {
-            scan.readUntil(() -> read.get() >= expected, timeout, shown(record -> read.incrementAndGet()));
-            scan.readToEnd(READ_TIMEOUT, shown(record -> read.incrementAndGet()));
+            scan.readUntil(() -> read.get() >= expected, timeout, shown(_ -> read.incrementAndGet()));
+            scan.readToEnd(READ_TIMEOUT, shown(_ -> read.incrementAndGet()));
         }
         return read.get();
     }

@@ -68,7 +68,7 @@ record ErasePrinter(ResultPrinter output, boolean receivesEvents) {
         printTopics("Keys, the tenant's name and errors can also remain:", report.remains(), false);
         output.out().println();
         report.ignoredUntil()
-                .ifPresent(until -> line("All subscriptions ignore the events, including those that you add later."));
+                .ifPresent(_ -> line("All subscriptions ignore the events, including those that you add later."));
         report.notes().forEach(note -> line(ProgramName.inMessage(note)));
         if (receivesEvents) {
             line("Erase in the sending services too. Their events that are still unread will arrive here.");

@@ -122,7 +122,7 @@ final class SchedulePreviewVerb extends Verb.OnOneSource {
     private ZoneId zoneId() {
         try {
             return ZoneId.of(zone == null ? "UTC" : zone);
-        } catch (DateTimeException e) {
+        } catch (DateTimeException _) {
             throw new UsageError("there is no time zone '%s'; write a name such as Europe/Berlin".formatted(zone));
         }
     }

@@ -99,7 +99,7 @@ public final class SchedulesVerbs extends Verb.Group {
             ScheduleAdmin admin = new ScheduleAdmin(loaded.source());
             ScheduleInfo schedule = find(admin, name);
             Optional<String> payload = schedule.definition()
-                    .filter(any -> withPayload)
+                    .filter(_ -> withPayload)
                     .flatMap(Schedule::json)
                     .map(json -> StoredSecrets.toHide(loaded)
                             .ofCommand(schedule.command())

@@ -73,7 +73,7 @@ record MigrationFootprint(TailraceConfig config, long files, boolean hasPublicat
         try (Connection connection =
                 Sessions.of(config.source(), SessionPurpose.SCHEMA).open()) {
             now = read(connection, config);
-        } catch (SQLException e) {
+        } catch (SQLException _) {
             return Optional.of(
                     "The migration may have left some of its steps behind%s. Run it again when the database answers."
                             .formatted(hasSlot ? "" : ", among them a slot, which keeps WAL"));

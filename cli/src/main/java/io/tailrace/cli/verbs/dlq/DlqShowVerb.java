@@ -90,7 +90,7 @@ final class DlqShowVerb extends Verb.WithOutput {
         boolean showsContent = (payload && letter.payload() == PayloadForm.INLINE)
                 || letter.headers().onlyKnown().count() < letter.headers().count();
         Secrets secrets = showsContent
-                ? StoredSecrets.toHide(loaded, failure -> {})
+                ? StoredSecrets.toHide(loaded, _ -> {})
                 : loaded.redact().secrets();
         return secrets.ofRecord(letter.headers(), letter.channel().equals(Topics.COMMANDS));
     }

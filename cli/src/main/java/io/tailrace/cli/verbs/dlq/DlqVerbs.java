@@ -298,7 +298,7 @@ public final class DlqVerbs extends Verb.Group {
 
         static void refuseMistypedFilter(DeadLetterAdmin deadLetters, DlqChannels channels, DeadLetterFilter selected) {
             UsageError.throwIfPresent(selected.objection()
-                    .filter(any -> list(deadLetters, channels, selected).isEmpty()));
+                    .filter(_ -> list(deadLetters, channels, selected).isEmpty()));
         }
 
         /** An event has the same id in every subscription. */
@@ -309,7 +309,7 @@ public final class DlqVerbs extends Verb.Group {
             Map<String, Set<String>> channelsById = new LinkedHashMap<>();
             for (DeadLetter letter : list(deadLetters, channels, selected)) {
                 String id = selected.rowIds().contains(letter.rowId()) ? letter.rowId() : letter.letterId();
-                channelsById.computeIfAbsent(id, any -> new LinkedHashSet<>()).add(letter.channel());
+                channelsById.computeIfAbsent(id, _ -> new LinkedHashSet<>()).add(letter.channel());
             }
             refuse(channelsById.entrySet().stream()
                     .filter(entry -> entry.getValue().size() > 1)

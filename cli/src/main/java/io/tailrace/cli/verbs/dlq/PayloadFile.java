@@ -22,7 +22,7 @@ final class PayloadFile {
                         .formatted(file, CorrectedReplay.MAX_BYTES >> 20));
             }
             return Bytes.of(bytes);
-        } catch (NoSuchFileException e) {
+        } catch (NoSuchFileException _) {
             throw new UsageError("--payload-file %s does not exist".formatted(file));
         } catch (IOException e) {
             throw new UsageError("--payload-file %s cannot be read: %s".formatted(file, e));

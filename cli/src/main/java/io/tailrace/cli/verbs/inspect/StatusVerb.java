@@ -86,7 +86,7 @@ public final class StatusVerb extends Verb.WithOutput {
         Optional<TooFewBrokers> tooFew = unreachable.isEmpty() ? ReplicationCheck.find(file.kafka()) : Optional.empty();
         // Each read of a consumer group would wait for its timeout.
         Optional<String> kafkaProblem = unreachable.or(
-                () -> tooFew.filter(TooFewBrokers::isCertain).map(any -> "Kafka lacks its internal topics."));
+                () -> tooFew.filter(TooFewBrokers::isCertain).map(_ -> "Kafka lacks its internal topics."));
         TailraceConfig loadedConfig = kafkaProblem.isEmpty() ? complete(file) : file;
 
         TailraceConfig patient = loadedConfig.with(ClientSettings.withPatience(loadedConfig.kafka()));

@@ -124,7 +124,7 @@ final class StoryPrinter {
     private static Optional<Long> runsBeyondFailures(RowProgress progress) {
         Runs runs = progress.runs();
         return Optional.of(runs.count())
-                .filter(any -> runs.failed() + runs.unavailable() + runs.snoozed() > progress.attempts());
+                .filter(_ -> runs.failed() + runs.unavailable() + runs.snoozed() > progress.attempts());
     }
 
     /** The first row of a branch has a time, and the others their distance from it. */
@@ -138,7 +138,7 @@ final class StoryPrinter {
             return start;
         }
         return line.start()
-                .filter(any -> !line.isSubscription())
+                .filter(_ -> !line.isSubscription())
                 .flatMap(own -> start.map(first -> "+" + DurationText.of(Duration.between(first, own))));
     }
 

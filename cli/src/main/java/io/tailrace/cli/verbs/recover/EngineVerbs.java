@@ -227,7 +227,7 @@ public final class EngineVerbs extends Verb.Group {
         json.with(
                 "idsInDoubt",
                 report.compared()
-                        .filter(any -> report.request().dryRun())
+                        .filter(_ -> report.request().dryRun())
                         .map(each -> each.withheld().idsInDoubt().stream()
                                 .map(Object::toString)
                                 .toList()));

@@ -190,7 +190,7 @@ public final class VerifyVerb extends Verb.WithOutput {
         }
         Optional<VerifyRecords.State> state = readState(records);
         VerifyReport report = verifier.run(request);
-        state.filter(each -> CopyGuard.doubt(source).isEmpty()).ifPresent(each -> settle(records, each, report));
+        state.filter(_ -> CopyGuard.doubt(source).isEmpty()).ifPresent(each -> settle(records, each, report));
         return report;
     }
 
@@ -200,7 +200,7 @@ public final class VerifyVerb extends Verb.WithOutput {
             return new EngineOperations(source).firstRefusal();
         } catch (StartRefused e) {
             return Optional.ofNullable(e.getMessage());
-        } catch (SQLException | KafkaException e) {
+        } catch (SQLException | KafkaException _) {
             return Optional.empty();
         }
     }
@@ -235,7 +235,7 @@ public final class VerifyVerb extends Verb.WithOutput {
     private Optional<VerifyRecords.State> readState(VerifyRecords records) {
         try {
             return Optional.of(records.read());
-        } catch (KafkaException e) {
+        } catch (KafkaException _) {
             // The verification reads the same topic, and reports what is wrong with it.
             return Optional.empty();
         }

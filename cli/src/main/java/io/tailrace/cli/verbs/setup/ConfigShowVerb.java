@@ -72,7 +72,7 @@ final class ConfigShowVerb extends Verb.WithOutput {
         if (kind == Kind.FILE) {
             out().println(line);
         } else {
-            Optional<String> rule = setting.note().filter(any -> kind == Kind.DEFAULT);
+            Optional<String> rule = setting.note().filter(_ -> kind == Kind.DEFAULT);
             output.printWrapped(
                     line + "  # ", kind + rule.map(note -> ": " + note).orElse(""));
         }

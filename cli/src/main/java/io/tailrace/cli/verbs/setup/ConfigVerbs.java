@@ -123,7 +123,7 @@ public final class ConfigVerbs extends Verb.Group {
                 if (new URI(source.ceSource()).toASCIIString().equals(source.ceSource())) {
                     return Optional.empty();
                 }
-            } catch (URISyntaxException e) {
+            } catch (URISyntaxException _) {
                 // Reported below, like a name that is not ASCII.
             }
             return Optional.of(("ce_source '%s' is not a URI reference, so consumers that parse CloudEvents"

@@ -84,7 +84,7 @@ final class SecretNameDetector {
                 }
             }
             return found;
-        } catch (IOException e) {
+        } catch (IOException _) {
             return found;
         }
     }

@@ -35,7 +35,7 @@ public final class ConfigReader {
      * @param surroundings resolves placeholders
      */
     public static Outcome read(Map<String, ?> tree, Map<String, Integer> lines, Surroundings surroundings) {
-        return read(tree, lines, surroundings, key -> Origin.CODE);
+        return read(tree, lines, surroundings, _ -> Origin.CODE);
     }
 
     /** @param origins tells who has stated a key, by its path */
@@ -353,7 +353,7 @@ public final class ConfigReader {
     }
 
     record WithoutFiles(Function<String, Optional<String>> variables) implements Surroundings {
-        static final WithoutFiles EMPTY = new WithoutFiles(name -> Optional.empty());
+        static final WithoutFiles EMPTY = new WithoutFiles(_ -> Optional.empty());
 
         @Override
         public Optional<String> variable(String name) {

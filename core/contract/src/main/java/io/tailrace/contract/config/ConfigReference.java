@@ -205,7 +205,7 @@ public final class ConfigReference {
         Map<String, List<ConfigKey<?>>> sections = new LinkedHashMap<>();
         for (ConfigKey<?> key : all) {
             int dot = key.path().indexOf('.');
-            sections.computeIfAbsent(dot < 0 ? key.path() : key.path().substring(0, dot), absent -> new ArrayList<>())
+            sections.computeIfAbsent(dot < 0 ? key.path() : key.path().substring(0, dot), _ -> new ArrayList<>())
                     .add(key);
         }
         return sections;

@@ -108,7 +108,7 @@ final class ConfigSection {
     /** Records and returns a value that follows from other keys. Free text is not shown, as it may repeat a secret. */
     <T extends Comparable<? super T>> T derive(ConfigKey<T> key, T value) {
         String text = key.type().acceptsAuto() ? key.type().formatter().apply(value) : null;
-        report.settings.computeIfPresent(pathOf(key.name()), (any, read) -> read.with(value, text, read.origin()));
+        report.settings.computeIfPresent(pathOf(key.name()), (_, read) -> read.with(value, text, read.origin()));
         return value;
     }
 

@@ -152,7 +152,7 @@ final class ContractsReader {
                 throw new InvalidValueException(problem);
             }
             return url.toString();
-        } catch (URISyntaxException e) {
+        } catch (URISyntaxException _) {
             throw new InvalidValueException(problem);
         }
     }

@@ -24,7 +24,7 @@ public final class Durations {
     public static Optional<Duration> tryParse(String text) {
         try {
             return Optional.of(parse(text));
-        } catch (InvalidValueException e) {
+        } catch (InvalidValueException _) {
             return Optional.empty();
         }
     }
@@ -44,9 +44,9 @@ public final class Durations {
                         millis, Math.multiplyExact(Long.parseLong(amount.group(1)), millisOf(amount.group(2))));
             }
             return Duration.ofMillis(millis);
-        } catch (DateTimeParseException e) {
+        } catch (DateTimeParseException _) {
             throw new InvalidValueException(FORM);
-        } catch (ArithmeticException e) {
+        } catch (ArithmeticException _) {
             throw new InvalidValueException("is too long");
         }
     }

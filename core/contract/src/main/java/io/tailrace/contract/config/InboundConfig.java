@@ -54,7 +54,7 @@ public record InboundConfig(
         }
         // A header may hold several segments.
         String sample =
-                new RecordTemplate(eventName).fill(field -> "a.b").orElseThrow().text();
+                new RecordTemplate(eventName).fill(_ -> "a.b").orElseThrow().text();
         RowName.event(sample).match(valid -> valid, problem -> {
             throw new IllegalArgumentException("has an event-name that gives no valid name: " + problem);
         });

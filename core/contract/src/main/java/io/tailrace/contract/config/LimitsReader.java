@@ -62,7 +62,7 @@ final class LimitsReader {
         return Optional.of(parts)
                 .filter(Matcher::matches)
                 // A unit alone is one of that unit.
-                .flatMap(any -> Durations.tryParse(parts.group(2)).or(() -> Durations.tryParse("1" + parts.group(2))))
+                .flatMap(_ -> Durations.tryParse(parts.group(2)).or(() -> Durations.tryParse("1" + parts.group(2))))
                 .map(period -> new Rate(Integer.parseInt(parts.group(1)), period))
                 .orElseThrow(() -> new IllegalArgumentException(
                         "rate must be a whole number and a period, such as 5/s, 100/m, 1000/h or 10/30s"));

@@ -75,7 +75,7 @@ public record SourceConfig(
     /** Returns a copy with file-backed secrets reread, as the next login will use them. */
     public SourceConfig current() {
         Map<String, Secret> refreshed = new HashMap<>(properties);
-        refreshed.replaceAll((property, value) -> Secret.of(value.current()));
+        refreshed.replaceAll((_, value) -> Secret.of(value.current()));
         return new SourceConfig(
                 name,
                 host,

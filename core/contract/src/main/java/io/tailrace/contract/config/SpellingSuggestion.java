@@ -25,7 +25,7 @@ public final class SpellingSuggestion {
         String index = element.find() ? element.group() : "[]";
         String normalized = toKebabCase(element.replaceAll("[]"));
         // Try in order: a typo, the right key in the wrong section, a loosely similar key, a key with "name" added.
-        return nearest(normalized, known, path -> 2)
+        return nearest(normalized, known, _ -> 2)
                 .or(() -> known.stream()
                         .filter(path -> lastSegment(path).equals(lastSegment(normalized)))
                         .findFirst())

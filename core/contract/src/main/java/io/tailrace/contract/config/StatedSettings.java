@@ -114,7 +114,7 @@ public final class StatedSettings {
                 .filter(entry -> entry.get(0).equals("executor")
                         ? current.retryByName().containsKey(entry.get(2))
                         : current.has(entry) || !asRead.has(entry))
-                .ifPresent(entry -> put(tree, path, value)));
+                .ifPresent(_ -> put(tree, path, value)));
         Value<HandlerSettings> merged = new HandlerSettingsReader(
                         Value.of(config.executor().retry()), current.without(asRead))
                 .read(

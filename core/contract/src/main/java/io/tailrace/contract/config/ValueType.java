@@ -62,7 +62,7 @@ record ValueType<T extends Comparable<? super T>>(
     private static final List<String> SIZE_UNITS = List.of("GiB", "MiB", "KiB");
 
     ValueType(Kind kind, String displayName, Parser<T> parser, Function<T, String> formatter) {
-        this(kind, displayName, parser, formatter, "", value -> true);
+        this(kind, displayName, parser, formatter, "", _ -> true);
     }
 
     static ValueType<String> text(Kind kind, String displayName) {
@@ -129,7 +129,7 @@ record ValueType<T extends Comparable<? super T>>(
     private static Integer parseNumber(String text) throws InvalidValueException {
         try {
             return Integer.valueOf(text);
-        } catch (NumberFormatException e) {
+        } catch (NumberFormatException _) {
             throw new InvalidValueException("must be a whole number");
         }
     }

@@ -33,7 +33,7 @@ public final class CommitTime {
                     isEngineFormat(text)
                             ? parseEngineFormat(text)
                             : Instant.parse(text).toEpochMilli());
-        } catch (DateTimeException | ArithmeticException e) {
+        } catch (DateTimeException | ArithmeticException _) {
             return OptionalLong.empty();
         }
     }

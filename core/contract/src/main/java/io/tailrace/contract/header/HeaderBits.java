@@ -11,7 +11,7 @@ final class HeaderBits {
     private static final int CUSTOM = 62;
     private static final int UNKNOWN_DELIVERY = 63;
 
-    static final long KNOWN = matching(any -> true);
+    static final long KNOWN = matching(_ -> true);
     static final long DELIVERY = matching(HeaderName::isDelivery) | 1L << UNKNOWN_DELIVERY;
     static final long AT_DESTINATION = matching(HeaderName::keptAtDestination) | 1L << CUSTOM;
 

@@ -186,7 +186,7 @@ public final class Headers {
         }
         try {
             return OptionalLong.of(Long.parseLong(text));
-        } catch (NumberFormatException e) {
+        } catch (NumberFormatException _) {
             return OptionalLong.empty();
         }
     }

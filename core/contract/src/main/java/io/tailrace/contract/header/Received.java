@@ -122,7 +122,7 @@ public record Received(
                     fields[7].isEmpty() ? Optional.empty() : Optional.of(Instant.parse(fields[7])),
                     Optional.of(unescape(fields[8])),
                     fields.length > FIELDS && fields[FIELDS].equals(HISTORY)));
-        } catch (IllegalArgumentException | DateTimeException e) {
+        } catch (IllegalArgumentException | DateTimeException _) {
             return Optional.empty();
         }
     }

@@ -64,7 +64,7 @@ public record NamePattern(String text) {
                         .anyMatch(any ->
                                 parser.apply(text.replace("*", any)).name().isPresent())
                 ? Optional.empty()
-                : parser.apply(text.replace("*", "a")).match(name -> Optional.empty(), Optional::of);
+                : parser.apply(text.replace("*", "a")).match(_ -> Optional.empty(), Optional::of);
     }
 
     /** Whether some text matches both. With a wildcard in each, only their beginnings and ends can contradict. */

@@ -125,7 +125,7 @@ public record RowName(String text, List<String> segments, OptionalInt suffixVers
 
         /** Returns the name, or empty if it is invalid. */
         default Optional<RowName> name() {
-            return match(Optional::of, problem -> Optional.empty());
+            return match(Optional::of, _ -> Optional.empty());
         }
     }
 

@@ -58,7 +58,7 @@ public record Place(int epoch, long offset) implements Comparable<Place> {
             int epoch = Integer.parseInt(text, 0, colon, 10);
             long offset = Long.parseLong(text, colon + 1, text.length(), 10);
             return ifInRange(epoch, offset);
-        } catch (NumberFormatException e) {
+        } catch (NumberFormatException _) {
             return Optional.empty();
         }
     }

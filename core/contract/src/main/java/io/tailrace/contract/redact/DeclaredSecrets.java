@@ -83,7 +83,7 @@ public final class DeclaredSecrets {
         Map<String, List<String>> events = new LinkedHashMap<>();
         Map<String, List<String>> commands = new LinkedHashMap<>();
         valid.forEach(each -> (each.kind().equals(DeclaredSecret.COMMAND) ? commands : events)
-                .computeIfAbsent(each.pattern(), any -> new ArrayList<>())
+                .computeIfAbsent(each.pattern(), _ -> new ArrayList<>())
                 .add(each.path()));
         return Secrets.of(events, commands);
     }

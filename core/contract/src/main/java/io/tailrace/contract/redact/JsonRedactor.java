@@ -118,7 +118,7 @@ final class JsonRedactor {
     private static void requireUtf8(byte[] json) throws InvalidJsonException {
         try {
             StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(json));
-        } catch (CharacterCodingException e) {
+        } catch (CharacterCodingException _) {
             throw new InvalidJsonException();
         }
     }

@@ -12,7 +12,7 @@ public final class JsonSyntax {
         try {
             JsonRedactor.find(json.getBytes(StandardCharsets.UTF_8), List.of());
             return true;
-        } catch (JsonRedactor.InvalidJsonException e) {
+        } catch (JsonRedactor.InvalidJsonException _) {
             return false;
         }
     }

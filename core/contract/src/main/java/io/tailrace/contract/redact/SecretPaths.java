@@ -90,7 +90,7 @@ public final class SecretPaths {
     private static SecretPaths parseHeader(String header) {
         try {
             return of(List.of(header.split(",", -1)));
-        } catch (IllegalArgumentException e) {
+        } catch (IllegalArgumentException _) {
             return EVERYTHING;
         }
     }
@@ -178,7 +178,7 @@ public final class SecretPaths {
             }
             return Optional.of(Bytes.of(JsonRedactor.replace(bytes, found.ranges(), JSON_EMPTY_STRING))
                     .utf8());
-        } catch (JsonRedactor.InvalidJsonException e) {
+        } catch (JsonRedactor.InvalidJsonException _) {
             return Optional.empty();
         }
     }
@@ -266,7 +266,7 @@ public final class SecretPaths {
         }
         try {
             return Optional.of(JsonRedactor.find(payload.array(), payloadPaths));
-        } catch (JsonRedactor.InvalidJsonException e) {
+        } catch (JsonRedactor.InvalidJsonException _) {
             return Optional.empty();
         }
     }

@@ -84,11 +84,11 @@ public final class Secrets {
         // Overlong names would make the cache large.
         return name.length() > RowName.MAX_LENGTH
                 ? matchingPaths(rules, parser.apply(name))
-                : cache.get(name, any -> matchingPaths(rules, parser.apply(name)));
+                : cache.get(name, _ -> matchingPaths(rules, parser.apply(name)));
     }
 
     private static SecretPaths matchingPaths(Map<String, SecretPaths> rules, RowName.Verdict parsed) {
-        String unversioned = parsed.match(RowName::unversioned, problem -> "");
+        String unversioned = parsed.match(RowName::unversioned, _ -> "");
         SecretPaths all = SecretPaths.NONE;
         for (Map.Entry<String, SecretPaths> rule : rules.entrySet()) {
             if (unversioned.isEmpty() || new RoutePattern(rule.getKey()).includes(unversioned)) {

@@ -53,10 +53,7 @@ public record ErrorDetails(String errorClass, String message, String stack) {
     /** Returns the class of the innermost exception. Tailrace's own errors have no package, and keep their class. */
     public String rootClass() {
         return errorClass.contains(".")
-                ? CAUSE.matcher(stack)
-                        .results()
-                        .map(cause -> cause.group(1))
-                        .reduce(errorClass, (outer, inner) -> inner)
+                ? CAUSE.matcher(stack).results().map(cause -> cause.group(1)).reduce(errorClass, (_, inner) -> inner)
                 : errorClass;
     }
 

@@ -42,7 +42,7 @@ public record RoutePattern(String text) {
             return Optional.empty();
         }
         if (!isPrefix()) {
-            return RowName.event(text).match(name -> Optional.empty(), RoutePattern::neverMatches);
+            return RowName.event(text).match(_ -> Optional.empty(), RoutePattern::neverMatches);
         }
         String prefix = text.substring(0, text.length() - WILDCARD_SUFFIX.length());
         if (prefix.length() + MIN_SUFFIX_LENGTH > RowName.MAX_LENGTH) {
@@ -56,7 +56,7 @@ public record RoutePattern(String text) {
                 .isPresent()) {
             return Optional.of("the version must be the last segment, so this pattern matches no event");
         }
-        return RowName.event(prefix + ".a").match(name -> Optional.empty(), RoutePattern::neverMatches);
+        return RowName.event(prefix + ".a").match(_ -> Optional.empty(), RoutePattern::neverMatches);
     }
 
     /** Returns the name if this is a valid pattern without a wildcard. */

@@ -29,7 +29,7 @@ public record Occurrence(String schedule, Instant dueAt, boolean manual) {
         }
         try {
             return Optional.of(new Occurrence(schedule, Instant.parse(dueAt), "true".equals(headers.get(MANUAL))));
-        } catch (DateTimeException e) {
+        } catch (DateTimeException _) {
             return Optional.empty();
         }
     }

@@ -32,7 +32,7 @@ public record ScheduleColumns(
                 Optional.of(schedule.command()),
                 timing.expression(),
                 timing.interval().map(interval -> interval.toSeconds() + " seconds"),
-                timing.expression().map(any -> timing.zone().getId()),
+                timing.expression().map(_ -> timing.zone().getId()),
                 schedule.key(),
                 schedule.json(),
                 schedule.tenantId(),

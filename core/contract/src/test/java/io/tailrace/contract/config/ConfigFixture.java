@@ -72,7 +72,7 @@ final class ConfigFixture {
             return;
         }
         put(
-                (Map<String, Object>) tree.computeIfAbsent(path.substring(0, dot), absent -> new HashMap<>()),
+                (Map<String, Object>) tree.computeIfAbsent(path.substring(0, dot), _ -> new HashMap<>()),
                 path.substring(dot + 1),
                 value);
     }
@@ -94,7 +94,7 @@ final class ConfigFixture {
     static List<String> problems(Map<String, Object> tree, Map<String, Integer> lines, Surroundings environment) {
         return ConfigReader.read(tree, lines, environment)
                 .match(
-                        config -> List.of(),
+                        _ -> List.of(),
                         problems -> problems.stream().map(Problem::toString).toList());
     }
 }

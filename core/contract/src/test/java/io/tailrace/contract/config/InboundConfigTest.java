@@ -57,7 +57,7 @@ class InboundConfigTest {
         TailraceConfig config = ConfigReader.complete(
                         read(minimalWith("inbound.crm.topics", "a")),
                         Map.of(List.of("subscriptions", "billing", "events"), List.of("crm.*")))
-                .match(valid -> valid, problems -> read(minimal()));
+                .match(valid -> valid, _ -> read(minimal()));
 
         assertThat(InboundConfig.of(config)).extracting(InboundConfig::name).containsExactly("crm");
     }

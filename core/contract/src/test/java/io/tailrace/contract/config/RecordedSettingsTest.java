@@ -80,7 +80,7 @@ class RecordedSettingsTest {
     }
 
     private static ConfigReader.Outcome read(Map<String, Object> tree) {
-        return ConfigReader.read(tree, Map.of(), EMPTY_ENVIRONMENT, key -> new Origin(Origin.Kind.FILE, "shop.yml"));
+        return ConfigReader.read(tree, Map.of(), EMPTY_ENVIRONMENT, _ -> new Origin(Origin.Kind.FILE, "shop.yml"));
     }
 
     static TailraceConfig valid(ConfigReader.Outcome outcome) {

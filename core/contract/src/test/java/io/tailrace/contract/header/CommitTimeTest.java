@@ -56,7 +56,7 @@ class CommitTimeTest {
     private static OptionalLong parseWithJdk(String text) {
         try {
             return OptionalLong.of(Instant.parse(text).toEpochMilli());
-        } catch (DateTimeParseException e) {
+        } catch (DateTimeParseException _) {
             return OptionalLong.empty();
         }
     }

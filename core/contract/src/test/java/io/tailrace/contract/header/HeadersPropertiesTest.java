@@ -101,7 +101,7 @@ class HeadersPropertiesTest {
         assertThat(entries).isEqualTo(expected);
         assertThat(KNOWN.values()).allMatch(name -> {
             Optional<String> last = where(expected, name.key()::equals).stream()
-                    .reduce((earlier, later) -> later)
+                    .reduce((_, later) -> later)
                     .map(Header::value)
                     .map(Bytes::utf8);
             return actual.text(name).equals(last) && actual.has(name) == last.isPresent();

@@ -38,7 +38,7 @@ class NamingRulesTest {
             })
     void rejectsInvalidEventName(String text) {
         assertThat(RowName.event(text).name()).isEmpty();
-        assertThat(RowName.event(text).<String>match(name -> "valid", problem -> problem))
+        assertThat(RowName.event(text).<String>match(_ -> "valid", problem -> problem))
                 .isNotEqualTo("valid");
     }
 

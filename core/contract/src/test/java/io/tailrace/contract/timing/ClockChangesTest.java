@@ -56,7 +56,7 @@ class ClockChangesTest {
         compare(Timing.cron(daily, zone), at, false, affected::equals);
         compare(Timing.cron("*/15 13-11 * * *", zone), at, false, time -> time.getHour() != 12);
         compare(Timing.cron("15 * * * *", zone), at, true, time -> time.getMinute() == 15);
-        compare(Timing.cron("*/15 0-23 * * *", zone), at, true, time -> true);
+        compare(Timing.cron("*/15 0-23 * * *", zone), at, true, _ -> true);
     }
 
     private static void compare(Timing timing, Instant change, boolean realTime, Predicate<LocalDateTime> matches) {

@@ -84,7 +84,7 @@ final class Defaults {
                 out.writeDouble(number);
             }
             return true;
-        } catch (NumberFormatException e) {
+        } catch (NumberFormatException _) {
             return false;
         }
     }

@@ -35,7 +35,7 @@ final class Scalar implements AvroType {
             "null",
             Preference.NARROWEST,
             Set.of(JsonNodeType.NULL),
-            (value, out) -> true,
+            (_, _) -> true,
             in -> in.json().writeNull());
 
     static final Scalar BOOLEAN = new Scalar(
@@ -133,7 +133,7 @@ final class Scalar implements AvroType {
         this.kinds = EnumSet.copyOf(kinds);
         this.writer = writer;
         this.reader = reader;
-        this.tolerantWriter = (value, out) -> false;
+        this.tolerantWriter = (_, _) -> false;
     }
 
     private Scalar(Scalar standard, ValueWriter tolerantWriter) {
@@ -253,7 +253,7 @@ final class Scalar implements AvroType {
         byte[] bytes;
         try {
             bytes = Base64.getDecoder().decode(text);
-        } catch (IllegalArgumentException e) {
+        } catch (IllegalArgumentException _) {
             return false;
         }
         // The decoder drops the spare bits of the last character, so it takes many words that are not base64.

@@ -58,7 +58,7 @@ final class TypeCompiler {
                     type,
                     Fingerprints.of(compiler.canonical.toString()),
                     isContract ? linked.unapplied().warnings() : List.of());
-        } catch (Encoding.LimitException e) {
+        } catch (Encoding.LimitException _) {
             throw compiler.invalid("the defaults, with those that they contain, are too large; shorten them");
         }
     }

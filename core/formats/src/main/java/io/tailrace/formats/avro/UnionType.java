@@ -72,7 +72,7 @@ final class UnionType implements AvroType {
         Map<String, Integer> indexes = new HashMap<>();
         if (types.size() > (union.isNullable() ? 2 : 1)) {
             for (int i = 0; i < types.size(); i++) {
-                indexes.merge(types.get(i).getName(), i, (one, other) -> -1);
+                indexes.merge(types.get(i).getName(), i, (_, _) -> -1);
             }
             indexes.values().removeIf(index -> index < 0);
             for (int i = 0; i < types.size(); i++) {

@@ -192,7 +192,7 @@ final class Backtracker {
     }
 
     private boolean isFirstTry(Instruction loop) {
-        BitSet tried = triedPositions.computeIfAbsent(loop, any -> new BitSet());
+        BitSet tried = triedPositions.computeIfAbsent(loop, _ -> new BitSet());
         budget.read(Math.max(0, position - tried.length()));
         boolean isFirst = !tried.get(position);
         tried.set(position);

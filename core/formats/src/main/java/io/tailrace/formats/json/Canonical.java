@@ -11,7 +11,7 @@ final class Canonical {
     private Canonical() {}
 
     static String of(JsonNode value) {
-        return of(value, (object, field) -> false);
+        return of(value, (_, _) -> false);
     }
 
     /** @param isIgnored whether to leave out a field of an object */

@@ -221,7 +221,7 @@ final class Documents {
     private static URI address(Subschema schema, URI base, String reference) throws InvalidContractException {
         try {
             return SchemaFiles.resolve(base, reference);
-        } catch (IllegalArgumentException e) {
+        } catch (IllegalArgumentException _) {
             throw new InvalidContractException(
                     schema.problem("\"%s\" is neither a path nor a URI; correct it".formatted(reference)));
         }

@@ -37,7 +37,7 @@ final class Evaluator {
                         new Evaluation(Budget.current(), needsEvaluated).apply(root, payload, Outcome.Place.ROOT);
                 return outcome.fits() ? List.of() : expectations.violations(outcome.failures());
             });
-        } catch (Budget.ExhaustedException e) {
+        } catch (Budget.ExhaustedException _) {
             return List.of(new Violation(
                     Violation.ROOT,
                     "a payload that needs fewer steps to check; simplify the contract's alternatives and patterns"));
@@ -53,7 +53,7 @@ final class Evaluator {
         private boolean hasUnevaluated;
 
         Schema target(String reference) {
-            return targets.computeIfAbsent(reference, any -> new Schema());
+            return targets.computeIfAbsent(reference, _ -> new Schema());
         }
 
         /** A missing node becomes the schema that accepts everything. */
@@ -65,7 +65,7 @@ final class Evaluator {
 
         void fill(Schema schema, JsonNode node) {
             if (Members.isFalse(node)) {
-                schema.keywords.add((evaluation, outcome) -> outcome.fail("false", node));
+                schema.keywords.add((_, outcome) -> outcome.fail("false", node));
             }
             schema.weight = node.isObject() ? weight(node) : 0;
             List<String> names = new ArrayList<>();

@@ -70,7 +70,7 @@ public final class JsonSchemaFormat implements Format {
     private static Compiled registered(String root, SchemaFiles files) {
         try {
             return describe(Documents.read(root, files, true), List.of(), List.of(), null);
-        } catch (InvalidContractException e) {
+        } catch (InvalidContractException _) {
             String text = files.text(root);
             return new JsonSchema(
                     null, List.of(), List.of(), "", Fingerprints.of(text), new Source(root, text, List.of()));

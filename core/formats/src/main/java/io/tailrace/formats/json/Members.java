@@ -26,7 +26,7 @@ final class Members {
     }
 
     static Keyword required(JsonNode names) {
-        return (evaluation, outcome) -> {
+        return (_, outcome) -> {
             for (JsonNode name : names) {
                 if (outcome.value.isObject() && !outcome.value.has(name.asText())) {
                     outcome.fail("required", names, name.asText());
@@ -60,10 +60,7 @@ final class Members {
         schemas.forEach((pattern, schema) -> {
             Regex regex = Regex.compile(pattern);
             patterns.add(fields(
-                    "patternProperties",
-                    TextNode.valueOf(pattern),
-                    schema,
-                    (outcome, at, name) -> regex.matches(name)));
+                    "patternProperties", TextNode.valueOf(pattern), schema, (_, _, name) -> regex.matches(name)));
         });
         return (evaluation, outcome) -> {
             if (outcome.value.isObject() && !outcome.value.isEmpty()) {
@@ -82,7 +79,7 @@ final class Members {
                 "additionalProperties",
                 parent.path("additionalProperties"),
                 schema,
-                (outcome, at, name) -> !declared.has(name) && patterns.stream().noneMatch(each -> each.matches(name)));
+                (_, _, name) -> !declared.has(name) && patterns.stream().noneMatch(each -> each.matches(name)));
     }
 
     static Keyword unevaluatedProperties(JsonNode argument, Schema schema) {
@@ -90,7 +87,7 @@ final class Members {
                 "unevaluatedProperties",
                 argument,
                 schema,
-                (outcome, at, name) -> !outcome.evaluated().get(at));
+                (outcome, at, _) -> !outcome.evaluated().get(at));
     }
 
     static Keyword propertyNames(JsonNode argument, Schema schema) {
@@ -117,7 +114,7 @@ final class Members {
 
     static Keyword items(JsonNode parent, Schema schema) {
         int first = parent.path("prefixItems").size();
-        return elements("items", parent.path("items"), schema, (outcome, index) -> index >= first);
+        return elements("items", parent.path("items"), schema, (_, index) -> index >= first);
     }
 
     static Keyword unevaluatedItems(JsonNode argument, Schema schema) {

@@ -34,7 +34,7 @@ final class Regex {
             Budget.current().spend(translated.text().length());
             checkSyntax(translated);
             return !translated.hasExtensions();
-        } catch (IllegalArgumentException e) {
+        } catch (IllegalArgumentException _) {
             return false;
         }
     }

@@ -186,7 +186,7 @@ final class RegexProgram {
         }
         if (take(ANCHOR)) {
             Operation anchor = ahead.group().endsWith("z") ? Operation.END : Operation.START;
-            return new Part("", (next, scope) -> add(anchor, next, 0));
+            return new Part("", (next, _) -> add(anchor, next, 0));
         }
         if (take(REFERENCE)) {
             int register = registerOfGroup(ahead.group(1));
@@ -216,7 +216,7 @@ final class RegexProgram {
         if (isPlain || opening.endsWith(":")) {
             return inner;
         }
-        return new Part("", 0, (next, scope) -> {
+        return new Part("", 0, (next, _) -> {
             int look = add(opening.endsWith("=") ? Operation.LOOK : Operation.LOOK_NOT, next, 0);
             instructions.get(look).body =
                     inner.emitter.emit(add(Operation.ACCEPT, 0, 0), new Scope(opening.contains("<"), true));
@@ -279,7 +279,7 @@ final class RegexProgram {
 
     /** A group has two registers: what it has captured, and where it was last opened. */
     private int registerOfGroup(String number) {
-        return groupRegisters.computeIfAbsent(number, any -> {
+        return groupRegisters.computeIfAbsent(number, _ -> {
             registers += 2;
             return registers - 2;
         });

@@ -56,7 +56,7 @@ final class SchemaFiles {
             for (String file : texts.keySet().stream().sorted().toList()) {
                 URI declared = idOf(file);
                 if (declared != null) {
-                    byId.computeIfAbsent(declared, any -> new ArrayList<>()).add(file);
+                    byId.computeIfAbsent(declared, _ -> new ArrayList<>()).add(file);
                 }
             }
         }

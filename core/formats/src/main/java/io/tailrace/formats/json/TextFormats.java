@@ -85,7 +85,7 @@ final class TextFormats {
     static Predicate<String> of(String name) {
         Predicate<String> format = ALL.get(name);
         if (format == null) {
-            return text -> true;
+            return _ -> true;
         }
         boolean isQuadratic = QUADRATIC.contains(name);
         return text -> {
@@ -112,7 +112,7 @@ final class TextFormats {
                 StrictJson.parse(bytes);
             }
             return true;
-        } catch (IllegalArgumentException | StrictJson.MalformedException e) {
+        } catch (IllegalArgumentException | StrictJson.MalformedException _) {
             return false;
         }
     }

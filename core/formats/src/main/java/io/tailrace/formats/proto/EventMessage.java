@@ -74,7 +74,7 @@ record EventMessage(
 
     @Override
     public Set<String> contentsAndScopes() {
-        return usedTypesWithScopes(scope -> true);
+        return usedTypesWithScopes(_ -> true);
     }
 
     private Set<String> usedTypesWithScopes(Predicate<Descriptor> counts) {

@@ -55,7 +55,7 @@ final class ProtoDecoder {
                     .message(type, List.of(bytes.substring(indexes.getTotalBytesRead())));
         } catch (UnreadableException e) {
             return Decoded.unreadable("the Protobuf value does not fit its schema or the limits: " + e.getMessage());
-        } catch (IOException e) {
+        } catch (IOException _) {
             return Decoded.unreadable("the Protobuf value is truncated or malformed");
         }
         return Decoded.of(Bytes.of(json.bytes.toByteArray()), type.getFullName());

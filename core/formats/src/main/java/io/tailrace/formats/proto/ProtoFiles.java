@@ -143,7 +143,7 @@ final class ProtoFiles {
             try {
                 return new Parsed(
                         FileDescriptorProto.parseFrom(Base64.getDecoder().decode(text)), found);
-            } catch (IllegalArgumentException | InvalidProtocolBufferException e) {
+            } catch (IllegalArgumentException | InvalidProtocolBufferException _) {
                 throw new InvalidContractException(name + ": is neither .proto text nor a file's descriptor");
             }
         }

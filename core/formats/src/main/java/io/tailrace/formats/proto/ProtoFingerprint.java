@@ -73,7 +73,7 @@ final class ProtoFingerprint {
     private void describe(EnumDescriptor type) {
         described.computeIfAbsent(
                 type.getFullName(),
-                name -> type.getValues().stream()
+                _ -> type.getValues().stream()
                         .map(value -> value.getName() + "=" + value.getNumber())
                         .sorted()
                         .collect(Collectors.joining(" ", type.isClosed() ? "closed(" : "open(", ")\n")));

@@ -51,7 +51,7 @@ final class WireFields {
                 if (earlier != null && !earlier.equals(field)) {
                     fields.remove(earlier);
                 }
-                read(field, tag, in, bytes, fields.computeIfAbsent(field, each -> new ArrayList<>(1)));
+                read(field, tag, in, bytes, fields.computeIfAbsent(field, _ -> new ArrayList<>(1)));
             }
         }
         return fields;

@@ -171,10 +171,10 @@ public final class HttpRegistry implements Registry {
     }
 
     private String fingerprintOf(RegisteredSchema schema) {
-        return fingerprints.get(schema.hash(), hash -> {
+        return fingerprints.get(schema.hash(), _ -> {
             try {
                 return schema.compile(formats).fingerprint();
-            } catch (InvalidContractException e) {
+            } catch (InvalidContractException _) {
                 return "";
             }
         });

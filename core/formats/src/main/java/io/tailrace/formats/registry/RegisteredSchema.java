@@ -65,7 +65,7 @@ record RegisteredSchema(
                             references,
                             rules,
                             stored.path("context").asText()));
-        } catch (StrictJson.MalformedException e) {
+        } catch (StrictJson.MalformedException _) {
             return Optional.empty();
         }
     }

@@ -281,7 +281,7 @@ final class RegistryHttp {
         }
         try {
             return StrictJson.parse(Bytes.of(body.toByteArray()));
-        } catch (StrictJson.MalformedException e) {
+        } catch (StrictJson.MalformedException _) {
             return MissingNode.getInstance();
         }
     }

@@ -195,8 +195,7 @@ final class WriterSchemas {
     private static Decoder forOtherSenders(Known entry) {
         for (RegistryRule rule : entry.schema().rules()) {
             if (rule.type().equals(RuleSets.PAYLOAD_ENCRYPTION)) {
-                return (body, hasDeclaredNames) ->
-                        Decoded.unreadable("it is encrypted, and " + RegistryRule.warning(List.of(rule)));
+                return (_, _) -> Decoded.unreadable("it is encrypted, and " + RegistryRule.warning(List.of(rule)));
             }
         }
         return entry.decoder();
@@ -223,7 +222,7 @@ final class WriterSchemas {
         } catch (InvalidContractException e) {
             Decoded unreadable =
                     Decoded.unreadable("the schema " + id + " cannot be used: " + String.join("; ", e.problems()));
-            return new Known(schema, schema.hash(), (body, hasDeclaredNames) -> unreadable, never);
+            return new Known(schema, schema.hash(), (_, _) -> unreadable, never);
         }
     }
 

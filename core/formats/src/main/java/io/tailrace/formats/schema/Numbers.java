@@ -34,7 +34,7 @@ public final class Numbers {
         }
         try {
             return node.isNumber() ? OptionalLong.of(node.decimalValue().longValueExact()) : OptionalLong.empty();
-        } catch (ArithmeticException e) {
+        } catch (ArithmeticException _) {
             return OptionalLong.empty();
         }
     }

@@ -67,7 +67,7 @@ public final class Spellings {
             return local == null
                     ? null
                     : local.toInstant(parts.group(2) == null ? ZoneOffset.UTC : ZoneOffset.of(parts.group(2)));
-        } catch (DateTimeException e) {
+        } catch (DateTimeException _) {
             return null;
         }
     }
@@ -99,7 +99,7 @@ public final class Spellings {
     public static @Nullable Duration duration(String text) {
         try {
             return Duration.parse(isoDuration(text));
-        } catch (DateTimeException e) {
+        } catch (DateTimeException _) {
             return null;
         }
     }
@@ -128,7 +128,7 @@ public final class Spellings {
             byte[] bytes = Base64.getDecoder().decode(plain);
             // The decoder drops the last character's spare bits, which are set only in text that is not base64.
             return plain.startsWith(Base64.getEncoder().withoutPadding().encodeToString(bytes)) ? bytes : null;
-        } catch (IllegalArgumentException e) {
+        } catch (IllegalArgumentException _) {
             return null;
         }
     }

@@ -101,7 +101,7 @@ public final class StrictJson {
     private static JsonNode parse(String text) throws MalformedException {
         try (JsonParser parser = FACTORY.createParser(text)) {
             return new StrictJson(parser, text.contains("\\u")).readDocument();
-        } catch (IOException e) {
+        } catch (IOException _) {
             throw new MalformedException(VALID_JSON);
         }
     }
@@ -113,7 +113,7 @@ public final class StrictJson {
                 throw malformed("nothing after the JSON value");
             }
             return tree;
-        } catch (IOException e) {
+        } catch (IOException _) {
             // Jackson's message quotes the text.
             throw malformed(VALID_JSON, parser.currentLocation());
         }

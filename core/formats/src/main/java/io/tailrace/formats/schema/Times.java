@@ -31,7 +31,7 @@ public final class Times {
         int year = digits(text, 0, 4);
         try {
             return year < 0 ? null : LocalDate.of(year, digits(text, 5, 7), digits(text, 8, 10));
-        } catch (DateTimeException e) {
+        } catch (DateTimeException _) {
             return null;
         }
     }
@@ -43,7 +43,7 @@ public final class Times {
         }
         try {
             return LocalTime.of(digits(text, 0, 2), digits(text, 3, 5), digits(text, 6, 8), nanos(text));
-        } catch (DateTimeException e) {
+        } catch (DateTimeException _) {
             return null;
         }
     }
@@ -91,7 +91,7 @@ public final class Times {
             return OptionalLong.of(Math.addExact(
                     Math.multiplyExact(seconds + carry, unitsPerSecond),
                     nanos / nanosPerUnit - carry * unitsPerSecond));
-        } catch (ArithmeticException e) {
+        } catch (ArithmeticException _) {
             return OptionalLong.empty();
         }
     }

@@ -37,7 +37,7 @@ public final class UnappliedRules {
      * @param place the full name of a type or field
      */
     public void add(String rule, String place) {
-        places.computeIfAbsent(rule, any -> new LinkedHashSet<>()).add(place);
+        places.computeIfAbsent(rule, _ -> new LinkedHashSet<>()).add(place);
     }
 
     public List<String> warnings() {

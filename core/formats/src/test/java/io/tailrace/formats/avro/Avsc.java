@@ -66,7 +66,7 @@ final class Avsc {
             throws InvalidContractException {
         Map<String, String> files = new HashMap<>(others);
         files.put(FILE, schema);
-        files.replaceAll((name, text) -> json(text));
+        files.replaceAll((_, text) -> json(text));
         return new AvroFormat().compile(FILE, files, event);
     }
 }

@@ -93,7 +93,7 @@ class OtherImplementationsTest {
     }
 
     private static String fill(String frame, Supplier<String> part) {
-        return NESTED.matcher(frame).replaceAll(any -> Matcher.quoteReplacement(part.get()));
+        return NESTED.matcher(frame).replaceAll(_ -> Matcher.quoteReplacement(part.get()));
     }
 
     private static String pick(Random random, String choices) {

@@ -217,7 +217,7 @@ class ConfluentFeaturesTest {
         answer("/schemas/ids/7", ID, "");
         try (Gateway silent = Gateway.plain();
                 Gateway sick = Gateway.plain()) {
-            silent.answer(exchange -> {});
+            silent.answer(_ -> {});
             Registry several = clients.of(new RegistrySettings(
                     List.of(silent.url(), sick.url(), gateway.url()), Optional.empty(), Map.of(), Map.of()));
 

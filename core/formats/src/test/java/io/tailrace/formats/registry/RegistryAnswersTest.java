@@ -281,7 +281,7 @@ class RegistryAnswersTest {
                 socket.getOutputStream().write('x');
                 LockSupport.parkNanos(Duration.ofMillis(50).toNanos());
             }
-        } catch (IOException e) {
+        } catch (IOException _) {
             // The client has given up, as it should.
         }
     }

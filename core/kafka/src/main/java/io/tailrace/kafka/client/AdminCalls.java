@@ -138,9 +138,9 @@ public final class AdminCalls {
     private static boolean hasNoMember(Future<ConsumerGroupDescription> group) {
         try {
             return await(group).members().isEmpty();
-        } catch (GroupIdNotFoundException e) {
+        } catch (GroupIdNotFoundException _) {
             return true;
-        } catch (GroupAuthorizationException e) {
+        } catch (GroupAuthorizationException _) {
             return false;
         }
     }
@@ -152,7 +152,7 @@ public final class AdminCalls {
                     .flatMap(described -> described.members().stream())
                     .map(MemberDescription::clientId)
                     .toList();
-        } catch (GroupIdNotFoundException e) {
+        } catch (GroupIdNotFoundException _) {
             return List.of();
         }
     }
@@ -160,7 +160,7 @@ public final class AdminCalls {
     private static <T> Optional<T> awaitIfTopicExists(Future<T> future) {
         try {
             return Optional.of(await(future));
-        } catch (UnknownTopicOrPartitionException e) {
+        } catch (UnknownTopicOrPartitionException _) {
             return Optional.empty();
         }
     }

@@ -160,7 +160,7 @@ public class ByteProducer extends KafkaProducer<byte[], byte[]> {
         Future<?> flushed = flusher.submit(super::flush);
         try {
             flushed.get(maxBlockMillis, TimeUnit.MILLISECONDS);
-        } catch (java.util.concurrent.TimeoutException e) {
+        } catch (java.util.concurrent.TimeoutException _) {
             // Without the cause, which has no message: logs show the innermost one.
             throw new TimeoutException(
                     "Kafka did not acknowledge the records of a transaction within " + maxBlockMillis + " ms");

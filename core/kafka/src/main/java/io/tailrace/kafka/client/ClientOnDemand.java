@@ -96,7 +96,7 @@ public final class ClientOnDemand<T> implements AutoCloseable {
                 closer.stop();
                 close.accept(old);
             }
-        } catch (InterruptException ignored) {
+        } catch (InterruptException _) {
             // The client is closed all the same, and the interrupt stays set.
         } finally {
             lock.unlock();

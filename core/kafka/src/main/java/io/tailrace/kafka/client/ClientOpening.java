@@ -48,7 +48,7 @@ final class ClientOpening {
             return;
         } catch (ExecutionException e) {
             failure = e.getCause();
-        } catch (TimeoutException e) {
+        } catch (TimeoutException _) {
             failure = attempt.ifLate();
         } catch (InterruptedException e) {
             throw new InterruptException(e);
@@ -66,9 +66,7 @@ final class ClientOpening {
                 && latest.intervalEnd().isExpired()) {
             latest = begin(
                     LATER_WAIT,
-                    latest.result()
-                            .handle((none, failure) -> failure.getCause())
-                            .join());
+                    latest.result().handle((_, failure) -> failure.getCause()).join());
         }
         return latest;
     }

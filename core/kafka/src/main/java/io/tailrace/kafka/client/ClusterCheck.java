@@ -90,7 +90,7 @@ public final class ClusterCheck {
             found = AdminCalls.await(
                     admin.describeConfigs(brokers, new DescribeConfigsOptions().timeoutMs(TIMEOUT_MILLIS))
                             .all());
-        } catch (AuthorizationException e) {
+        } catch (AuthorizationException _) {
             return List.of(("the brokers' settings were not checked, because this login lacks DescribeConfigs on the"
                             + " cluster, which Tailrace needs for nothing else. Ask the cluster's administrator for %s."
                             + " See 'Latency' and 'Timeouts' in docs/run/kafka.md")

@@ -151,7 +151,7 @@ public final class KafkaErrors {
     private static String lastCause(String message) {
         return message.lines()
                 .filter(line -> line.startsWith(CAUSED_BY))
-                .reduce((outer, inner) -> inner)
+                .reduce((_, inner) -> inner)
                 .map(line -> line.substring(CAUSED_BY.length()))
                 .orElseGet(() -> message.lines().findFirst().orElse(""));
     }
@@ -160,7 +160,7 @@ public final class KafkaErrors {
     public static String rootMessage(Throwable error) {
         return FailureKinds.causes(error)
                 .flatMap(cause -> Stream.ofNullable(cause.getMessage()))
-                .reduce((outer, inner) -> inner)
+                .reduce((_, inner) -> inner)
                 .orElse(error.toString())
                 .replaceFirst("\\.$", "");
     }

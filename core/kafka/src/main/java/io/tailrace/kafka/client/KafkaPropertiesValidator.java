@@ -165,7 +165,7 @@ public final class KafkaPropertiesValidator {
                                     name,
                                     "applies to all clients, so each class must be a ProducerInterceptor and a ConsumerInterceptor"));
                 }
-            } catch (ClassNotFoundException e) {
+            } catch (ClassNotFoundException _) {
                 return Optional.of(missingClass(name, "class"));
             }
         }

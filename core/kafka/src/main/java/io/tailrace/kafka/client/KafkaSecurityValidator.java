@@ -72,7 +72,7 @@ final class KafkaSecurityValidator {
                     .configurationEntries()
                     .stream()
                     .findFirst();
-        } catch (IllegalArgumentException | SecurityException | KafkaException e) {
+        } catch (IllegalArgumentException | SecurityException | KafkaException _) {
             return Optional.empty();
         }
     }
@@ -91,7 +91,7 @@ final class KafkaSecurityValidator {
         String module = entry.get().getLoginModuleName();
         try {
             Utils.loadClass(module, Object.class);
-        } catch (ClassNotFoundException e) {
+        } catch (ClassNotFoundException _) {
             return Optional.of(KafkaPropertiesValidator.missingClass(JAAS, "login module"));
         }
         String mechanism =

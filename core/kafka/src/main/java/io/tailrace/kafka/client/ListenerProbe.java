@@ -61,7 +61,7 @@ public final class ListenerProbe {
         try (Socket socket = new Socket()) {
             socket.connect(new InetSocketAddress(Utils.getHost(address), Utils.getPort(address)), TIMEOUT_MILLIS);
             return true;
-        } catch (IOException e) {
+        } catch (IOException _) {
             return false;
         }
     }
@@ -106,14 +106,14 @@ public final class ListenerProbe {
                                     ? ", or kafka.properties.security.protocol must be SASL_SSL"
                                     : ""),
                     true));
-        } catch (SocketTimeoutException e) {
+        } catch (SocketTimeoutException _) {
             return isConnected
                     ? Optional.of(new Diagnosis(
                             address + " accepts connections, but is silent. Either it is overloaded,"
                                     + " or a proxy in front of it does not reach it",
                             true))
                     : Optional.empty();
-        } catch (IOException e) {
+        } catch (IOException _) {
             return Optional.empty();
         }
     }

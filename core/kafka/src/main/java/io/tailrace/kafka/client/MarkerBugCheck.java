@@ -76,7 +76,7 @@ public final class MarkerBugCheck {
                     .supportedFeatures()
                     .get("metadata.version");
             return range == null ? 0 : range.maxVersion();
-        } catch (UnsupportedVersionException e) {
+        } catch (UnsupportedVersionException _) {
             return 0;
         }
     }

@@ -11,7 +11,7 @@ public final class OpenTelemetryAgent {
         try {
             Class.forName("io.opentelemetry.javaagent.OpenTelemetryAgent", false, null);
             return true;
-        } catch (ClassNotFoundException e) {
+        } catch (ClassNotFoundException _) {
             return false;
         }
     }

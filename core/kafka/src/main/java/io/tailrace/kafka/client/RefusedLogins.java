@@ -99,7 +99,7 @@ public final class RefusedLogins {
         Object key = List.<Object>of(
                 String.valueOf(settings.get(CommonClientConfigs.BOOTSTRAP_SERVERS_CONFIG)),
                 Objects.hashCode(settings.get(KafkaSecurityValidator.JAAS)));
-        return BY_LOGIN.computeIfAbsent(key, any -> new RefusedLogins());
+        return BY_LOGIN.computeIfAbsent(key, _ -> new RefusedLogins());
     }
 
     private synchronized boolean hasLoggedIn() {
@@ -164,7 +164,7 @@ public final class RefusedLogins {
                 logins.onLogin();
             }
             selector.disconnected()
-                    .replaceAll((node, state) -> state.exception() instanceof SaslAuthenticationException refusal
+                    .replaceAll((_, state) -> state.exception() instanceof SaslAuthenticationException refusal
                                     && logins.onRefusal(refusal, settings)
                             ? ChannelState.LOCAL_CLOSE
                             : state);

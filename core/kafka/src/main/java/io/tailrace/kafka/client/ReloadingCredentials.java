@@ -235,7 +235,7 @@ public final class ReloadingCredentials {
                 if (parsed.get(key) instanceof String file) {
                     try {
                         contents.add(ByteBuffer.wrap(Files.readAllBytes(Path.of(file))));
-                    } catch (IOException e) {
+                    } catch (IOException _) {
                         contents.add(file);
                     }
                 }

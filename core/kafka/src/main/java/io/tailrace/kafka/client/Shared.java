@@ -66,7 +66,7 @@ public final class Shared<T> implements AutoCloseable {
     static <T> Shared<T> acquire(Object key, Supplier<T> open, BiConsumer<T, Duration> close) {
         Entry<T> entry;
         synchronized (ENTRIES) {
-            entry = (Entry<T>) ENTRIES.computeIfAbsent(key, any -> new Entry<>(key, open, close));
+            entry = (Entry<T>) ENTRIES.computeIfAbsent(key, _ -> new Entry<>(key, open, close));
             entry.users++;
         }
         return new Shared<>(entry);

@@ -101,7 +101,7 @@ public final class SharedKafka {
 
     /** Returns the attachment of this type and name, and creates it at the first call. */
     public <T extends Attachment> T attachment(Class<T> type, String name, Supplier<T> create) {
-        return type.cast(attachments.computeIfAbsent(List.<Object>of(type, name), any -> create.get()));
+        return type.cast(attachments.computeIfAbsent(List.<Object>of(type, name), _ -> create.get()));
     }
 
     /** Returns a handle of the shared admin client; empty if nothing holds the clients. */

@@ -46,7 +46,7 @@ public final class DeadLetterLog<T> extends DeadLetterFold {
     public static <T> DeadLetterLog<T> read(
             CompactedTopicReader topic, String channel, Duration timeout, Function<LatestRecord, Optional<T>> mapper) {
         DeadLetterLog<T> log = new DeadLetterLog<>(channel, mapper);
-        topic.scan(partition -> true, timeout, log::add);
+        topic.scan(_ -> true, timeout, log::add);
         return log;
     }
 
@@ -77,7 +77,7 @@ public final class DeadLetterLog<T> extends DeadLetterFold {
 
     @Override
     protected void addLateCopy(String id, String key, ConsumerRecord<byte[], byte[]> record) {
-        mapper.apply(LatestRecord.of(record)).ifPresent(value -> lastIdByKey.put(key, id));
+        mapper.apply(LatestRecord.of(record)).ifPresent(_ -> lastIdByKey.put(key, id));
     }
 
     @Override
@@ -109,7 +109,7 @@ public final class DeadLetterLog<T> extends DeadLetterFold {
 
     /** Returns the current dead letters, each combined with the record key that its tombstone needs. */
     public <R> List<R> live(BiFunction<T, String, R> withKey) {
-        return live(any -> true, withKey);
+        return live(_ -> true, withKey);
     }
 
     public <R> List<R> live(Predicate<T> filter, BiFunction<T, String, R> withKey) {

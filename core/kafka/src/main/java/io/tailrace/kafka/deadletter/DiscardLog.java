@@ -37,7 +37,7 @@ public final class DiscardLog {
     public static DiscardLog read(TailraceConfig config, String channel) {
         DiscardLog log = new DiscardLog(channel);
         new CompactedTopicReader(config.kafka(), config.topicNames().operations())
-                .scan(partition -> true, TopicScanner.READ_TIMEOUT, log::add);
+                .scan(_ -> true, TopicScanner.READ_TIMEOUT, log::add);
         return log;
     }
 

@@ -143,8 +143,8 @@ final class HistoryWriter implements AutoCloseable {
 
     private void send(LoginRetryingProducer connected, ProducerRecord<byte[], byte[]> record) {
         try {
-            AdminCalls.await(connected.send(record, (written, failure) -> {}));
-        } catch (TopicAuthorizationException e) {
+            AdminCalls.await(connected.send(record, (_, _) -> {}));
+        } catch (TopicAuthorizationException _) {
             throw missingRight("Write");
         } catch (KafkaException e) {
             if (e instanceof RecordTooLargeException
@@ -186,7 +186,7 @@ final class HistoryWriter implements AutoCloseable {
             return AdminCalls.describeExisting(admin, List.of(topic.name())).values().stream()
                     .mapToInt(found -> found.partitions().size())
                     .sum();
-        } catch (TopicAuthorizationException e) {
+        } catch (TopicAuthorizationException _) {
             throw missingRight("Write");
         }
     }
@@ -197,7 +197,7 @@ final class HistoryWriter implements AutoCloseable {
                     .createAsync(topic.spec(), CALL_TIMEOUT)
                     .toCompletableFuture());
             return true;
-        } catch (TopicAuthorizationException e) {
+        } catch (TopicAuthorizationException _) {
             throw missingRight("Create");
         }
     }

@@ -144,7 +144,7 @@ public record GroupOffsetInitializer(
         try {
             return AdminCalls.topicSetting(admin, topic, TopicConfig.RETENTION_MS_CONFIG)
                     .filter(millis -> millis >= 0);
-        } catch (TopicAuthorizationException e) {
+        } catch (TopicAuthorizationException _) {
             return Optional.empty();
         }
     }
@@ -182,7 +182,7 @@ public record GroupOffsetInitializer(
         operations.write(
                 KEY_PREFIX,
                 groupsReading(topic, operations.kafka(), operations.name()).stream()
-                        .collect(Collectors.toMap(group -> group + "/" + topic, group -> INITIALIZING)));
+                        .collect(Collectors.toMap(group -> group + "/" + topic, _ -> INITIALIZING)));
     }
 
     /** Whether the group has offsets for the topic or has started to initialize them. */
@@ -390,8 +390,6 @@ public record GroupOffsetInitializer(
 
     private void writeState(List<String> topics, String state) {
         new OperationsTopic(config)
-                .write(
-                        KEY_PREFIX + group + "/",
-                        topics.stream().collect(Collectors.toMap(topic -> topic, topic -> state)));
+                .write(KEY_PREFIX + group + "/", topics.stream().collect(Collectors.toMap(topic -> topic, _ -> state)));
     }
 }

@@ -114,7 +114,7 @@ public record GroupProgress(Map<TopicPartition, OffsetMetadata> partitions) {
         Map<TopicPartition, Long> from =
                 only(ends::containsKey).including(ends.keySet()).readUpTo();
         List<Unread> found = new ArrayList<>(1);
-        ScanResult result = scanner.scan(from, ends, limit, any -> !found.isEmpty(), record -> {
+        ScanResult result = scanner.scan(from, ends, limit, _ -> !found.isEmpty(), record -> {
             if (found.isEmpty() && isWanted.test(record)) {
                 found.add(new Unread(TopicScanner.partitionOf(record), record.offset()));
             }
@@ -129,7 +129,7 @@ public record GroupProgress(Map<TopicPartition, OffsetMetadata> partitions) {
      * @throws TimeoutException if the limit expires
      */
     public Map<TopicPartition, PartitionBacklog> backlog(TopicScanner scanner, ScanLimit limit) {
-        return backlog(scanner, limit, 1, record -> {});
+        return backlog(scanner, limit, 1, _ -> {});
     }
 
     /**

@@ -106,8 +106,7 @@ public final class OffsetJournal {
         offsets.forEach((input, offset) -> {
             byte[] key = Bytes.utf8(input.topic() + " " + input.partition()).array();
             byte[] value = Bytes.utf8(Long.toString(offset.offset())).array();
-            var _ = producer.send(
-                    new ProducerRecord<>(journalPartition.topic(), 0, key, value), (metadata, failure) -> {});
+            var _ = producer.send(new ProducerRecord<>(journalPartition.topic(), 0, key, value), (_, _) -> {});
         });
     }
 
@@ -164,7 +163,7 @@ public final class OffsetJournal {
                     record -> putEntry(record, journaled));
             // A checkpoint that was updated at a start can be ahead of the journal.
             journaled.forEach((input, offset) -> offsets.computeIfPresent(
-                    input, (any, saved) -> offset > saved.offset() ? new OffsetAndMetadata(offset) : saved));
+                    input, (_, saved) -> offset > saved.offset() ? new OffsetAndMetadata(offset) : saved));
             return true;
         }
     }

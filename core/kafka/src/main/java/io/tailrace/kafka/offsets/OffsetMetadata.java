@@ -146,7 +146,7 @@ public record OffsetMetadata(boolean owned, long offset, long readUpTo, List<Lon
             }
             FlowProgress beyond = parts.length == 1 ? FlowProgress.NONE : FlowProgress.read(reader(parts[1]));
             return new OffsetMetadata(owned, offset, readUpTo, unfinished, beyond);
-        } catch (IllegalArgumentException | UnusableStateException e) {
+        } catch (IllegalArgumentException | UnusableStateException _) {
             return offsetOnly(offset).owned(owned);
         }
     }

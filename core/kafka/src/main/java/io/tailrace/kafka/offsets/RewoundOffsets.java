@@ -67,7 +67,7 @@ public record RewoundOffsets(TailraceConfig config) {
     /** Commits the true offsets of a group without members, so that the verbs that copy unread records have them too. */
     void correctIdleGroup(Admin admin) {
         String group = config.namespace().routerApplicationId();
-        var rewound = findForReader(admin, AdminCalls.committedOffsets(admin, group), any -> true);
+        var rewound = findForReader(admin, AdminCalls.committedOffsets(admin, group), _ -> true);
         if (!rewound.isEmpty()) {
             AdminCalls.await(admin.alterConsumerGroupOffsets(group, rewound).all());
         }
@@ -75,7 +75,7 @@ public record RewoundOffsets(TailraceConfig config) {
 
     /** Does not warn, because for a partition that a router reads, the result may just be a newer commit. */
     Map<TopicPartition, OffsetAndMetadata> find(Admin admin, Map<TopicPartition, OffsetAndMetadata> committed) {
-        return find(admin, committed, any -> true);
+        return find(admin, committed, _ -> true);
     }
 
     private Map<TopicPartition, OffsetAndMetadata> find(
@@ -143,7 +143,7 @@ public record RewoundOffsets(TailraceConfig config) {
     private static Set<TopicPartition> withUnreadRecords(
             Admin admin, Map<TopicPartition, OffsetAndMetadata> committed) {
         ListOffsetsResult ends = admin.listOffsets(
-                committed.keySet().stream().collect(Collectors.toMap(each -> each, each -> OffsetSpec.latest())),
+                committed.keySet().stream().collect(Collectors.toMap(each -> each, _ -> OffsetSpec.latest())),
                 new ListOffsetsOptions().timeoutMs(END_TIMEOUT_MS));
         return committed.entrySet().stream()
                 .filter(each -> each.getValue().offset() < endOf(each.getKey(), ends))

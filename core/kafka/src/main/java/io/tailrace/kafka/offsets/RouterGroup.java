@@ -41,7 +41,7 @@ public final class RouterGroup {
                     .flatMap(described -> described.members().stream())
                     .map(member -> member.groupInstanceId().orElse(member.clientId()))
                     .toList();
-        } catch (GroupIdNotFoundException e) {
+        } catch (GroupIdNotFoundException _) {
             return List.of();
         }
     }

@@ -66,7 +66,7 @@ public final class CompactedTopicReader {
      */
     public <T> Map<Bytes, T> read(Duration timeout, Function<LatestRecord, Optional<T>> mapper) {
         Map<Bytes, T> kept = new LinkedHashMap<>();
-        scan(partition -> true, timeout, record -> apply(kept, record, mapper));
+        scan(_ -> true, timeout, record -> apply(kept, record, mapper));
         return kept;
     }
 

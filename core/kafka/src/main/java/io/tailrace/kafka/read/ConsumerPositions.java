@@ -21,7 +21,7 @@ public final class ConsumerPositions {
         for (TopicPartition partition : consumer.assignment()) {
             try {
                 positions.put(partition, consumer.position(partition, Duration.ZERO));
-            } catch (TimeoutException ignored) {
+            } catch (TimeoutException _) {
                 // The position is still being fetched or validated. A later call returns it.
             }
         }

@@ -91,7 +91,7 @@ public final class LaneView<T> {
             return false;
         }
         T row = decoder.apply(record);
-        lanes.computeIfAbsent(key, any -> new TreeMap<>()).put(location, row);
+        lanes.computeIfAbsent(key, _ -> new TreeMap<>()).put(location, row);
         rows++;
         return true;
     }

@@ -45,8 +45,8 @@ public final class RawEventFetcher implements AutoCloseable {
      */
     public Map<Location, StoredEvent> fetch(List<Location> locations) {
         Map<Integer, SortedSet<Long>> offsets = new HashMap<>();
-        locations.forEach(each -> offsets.computeIfAbsent(each.partition(), any -> new TreeSet<>())
-                .add(each.offset()));
+        locations.forEach(each ->
+                offsets.computeIfAbsent(each.partition(), _ -> new TreeSet<>()).add(each.offset()));
         Map<Location, StoredEvent> events = new HashMap<>();
         offsets.forEach((partition, wanted) -> {
             for (ConsumerRecord<byte[], byte[]> record : records.fetch(partition, wanted)) {

@@ -77,7 +77,7 @@ public final class RecordFetcher implements AutoCloseable {
         }
         // The offsets may be past the end if the topic was recreated.
         long end = endOffsets.computeIfAbsent(
-                topicPartition, any -> scan.endOffsets(List.of(topicPartition)).getOrDefault(topicPartition, 0L));
+                topicPartition, _ -> scan.endOffsets(List.of(topicPartition)).getOrDefault(topicPartition, 0L));
         TreeSet<Long> remaining = new TreeSet<>(offsets.headSet(end));
         List<ConsumerRecord<byte[], byte[]>> found = new ArrayList<>();
         while (!remaining.isEmpty()) {

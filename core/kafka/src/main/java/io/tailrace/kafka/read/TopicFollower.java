@@ -76,7 +76,7 @@ public final class TopicFollower {
             validUntil = Instant.MIN; // A failed read leaves the reader ahead of the positions.
             try (TopicScanner scan = new TopicScanner(kafka, Map.of())) {
                 scan.read(positions, ends, timeout, reader);
-                positions.replaceAll((partition, before) -> scan.position(partition));
+                positions.replaceAll((partition, _) -> scan.position(partition));
             }
         }
         validUntil = now.plus(MAX_IDLE);

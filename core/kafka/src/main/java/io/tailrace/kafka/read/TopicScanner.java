@@ -134,7 +134,7 @@ public final class TopicScanner implements AutoCloseable {
     public Map<TopicPartition, Long> offsetsSince(Collection<TopicPartition> partitions, long timeMs) {
         assignAlso(partitions);
         Map<TopicPartition, Long> offsets = new HashMap<>();
-        consumer.offsetsForTimes(partitions.stream().collect(Collectors.toMap(each -> each, each -> timeMs)))
+        consumer.offsetsForTimes(partitions.stream().collect(Collectors.toMap(each -> each, _ -> timeMs)))
                 .forEach((partition, found) -> {
                     if (found != null) {
                         offsets.put(partition, found.offset());
@@ -168,7 +168,7 @@ public final class TopicScanner implements AutoCloseable {
             Map<TopicPartition, Long> ends,
             ScanLimit limit,
             Consumer<ConsumerRecord<byte[], byte[]>> reader) {
-        return scan(from, ends, limit, partition -> false, reader);
+        return scan(from, ends, limit, _ -> false, reader);
     }
 
     /** Like the other {@code scan}, but leaves a partition once {@code isDone} is true, which it asks between polls. */
@@ -185,7 +185,7 @@ public final class TopicScanner implements AutoCloseable {
     public <E extends Exception> ScanResult scanBatches(
             Map<TopicPartition, Long> from, Map<TopicPartition, Long> ends, ScanLimit limit, BatchReader<E> reader)
             throws E {
-        return this.<E>poll(from, ends, limit, partition -> false, records -> reader.read(before(ends, records)));
+        return this.<E>poll(from, ends, limit, _ -> false, records -> reader.read(before(ends, records)));
     }
 
     /**
@@ -209,7 +209,7 @@ public final class TopicScanner implements AutoCloseable {
             BooleanSupplier isDone,
             Consumer<ConsumerRecord<byte[], byte[]>> reader) {
         ScanResult result = poll(
-                from, ends, ScanLimit.idle(timeout), any -> isDone.getAsBoolean(), records -> records.forEach(reader));
+                from, ends, ScanLimit.idle(timeout), _ -> isDone.getAsBoolean(), records -> records.forEach(reader));
         if (!result.timedOut().isEmpty()) {
             TopicPartition partition = result.timedOut().iterator().next();
             throw new TimeoutException(

@@ -70,7 +70,7 @@ final class EnrollmentText {
         Map<String, List<List<String>>> lines = new HashMap<>();
         text.lines()
                 .map(line -> List.of(line.strip().split(" ", -1)))
-                .forEach(words -> lines.computeIfAbsent(words.get(0), any -> new ArrayList<>())
+                .forEach(words -> lines.computeIfAbsent(words.get(0), _ -> new ArrayList<>())
                         .add(words.subList(1, words.size())));
         Map<String, Span> spans = new HashMap<>();
         lines.getOrDefault("pattern", List.of())

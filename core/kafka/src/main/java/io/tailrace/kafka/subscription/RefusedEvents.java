@@ -31,7 +31,7 @@ public record RefusedEvents(Set<String> deadLetterIds, DiscardLog discarded) {
                         TopicScanner.READ_TIMEOUT,
                         letter -> Optional.of(DeadLetterIds.of(
                                 Topics.EVENTS, DeadLetterIds.rowId(letter.key().utf8()), letter.headers())))
-                .live((id, key) -> id));
+                .live((id, _) -> id));
         return new RefusedEvents(dead, DiscardLog.read(config, Topics.EVENTS));
     }
 

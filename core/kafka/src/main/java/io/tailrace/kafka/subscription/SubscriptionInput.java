@@ -79,7 +79,7 @@ public final class SubscriptionInput {
         String declared = KafkaHeaders.text(record, HeaderName.CE_EVENTVERSION);
         try {
             return declared == null ? OptionalInt.empty() : OptionalInt.of(Integer.parseInt(declared));
-        } catch (NumberFormatException e) {
+        } catch (NumberFormatException _) {
             return OptionalInt.empty();
         }
     }

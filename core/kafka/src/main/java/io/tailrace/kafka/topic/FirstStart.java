@@ -53,7 +53,7 @@ record FirstStart(Admin admin, TailraceConfig config) {
                 Map<Boolean, List<TopicSpec>> byRemovable =
                         missing.stream().collect(Collectors.partitioningBy(spec -> removable.contains(spec.name())));
                 provisioner.create(byRemovable.getOrDefault(true, List.of()), created::add);
-                provisioner.create(byRemovable.getOrDefault(false, List.of()), name -> {});
+                provisioner.create(byRemovable.getOrDefault(false, List.of()), _ -> {});
             }
         } catch (StartRefused refused) {
             if (created.isEmpty() || delete(provisioner, created)) {

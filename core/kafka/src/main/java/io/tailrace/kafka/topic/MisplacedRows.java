@@ -45,7 +45,7 @@ final class MisplacedRows {
                 }
             }
             return Optional.empty();
-        } catch (TopicAuthorizationException e) {
+        } catch (TopicAuthorizationException _) {
             return Optional.empty();
         }
     }

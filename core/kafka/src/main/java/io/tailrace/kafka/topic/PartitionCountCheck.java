@@ -142,7 +142,7 @@ public record PartitionCountCheck(Admin admin, TailraceConfig config) {
                     .map(topic -> Math.min(smallest, topic.partitions().size()))
                     .filter(count -> count <= config.topics().partitions() || !mayLower.getAsBoolean())
                     .findAny();
-        } catch (TopicAuthorizationException e) {
+        } catch (TopicAuthorizationException _) {
             return Optional.empty();
         }
     }

@@ -126,7 +126,7 @@ public record PartitionHistory(int count, Optional<StoredCount> stored, List<Ear
         Map<String, String> entries;
         try {
             entries = new OperationsTopic(config).read(KEY);
-        } catch (UnknownTopicOrPartitionException e) {
+        } catch (UnknownTopicOrPartitionException _) {
             entries = Map.of();
         }
         Optional<StoredCount> stored = Optional.ofNullable(entries.get("")).map(StoredCount::parse);
@@ -143,7 +143,7 @@ public record PartitionHistory(int count, Optional<StoredCount> stored, List<Ear
     public static PartitionHistory readIfAllowed(TailraceConfig config) {
         try {
             return read(config);
-        } catch (TopicAuthorizationException e) {
+        } catch (TopicAuthorizationException _) {
             return of(config.topics().partitions());
         }
     }
@@ -213,7 +213,7 @@ public record PartitionHistory(int count, Optional<StoredCount> stored, List<Ear
             long outgrown = earlier.stream()
                     .filter(each -> each.count() <= partition.partition())
                     .count();
-            groups.computeIfAbsent(outgrown, any -> new HashMap<>()).put(partition, offset);
+            groups.computeIfAbsent(outgrown, _ -> new HashMap<>()).put(partition, offset);
         });
         return groups.values();
     }

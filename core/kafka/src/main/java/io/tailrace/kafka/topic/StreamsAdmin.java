@@ -22,7 +22,7 @@ public final class StreamsAdmin {
     @SuppressWarnings("unchecked") // the first parameter of createTopics
     public static Admin of(Admin admin, int partitions) {
         return (Admin) Proxy.newProxyInstance(
-                Admin.class.getClassLoader(), new Class<?>[] {Admin.class}, (proxy, method, arguments) -> {
+                Admin.class.getClassLoader(), new Class<?>[] {Admin.class}, (_, method, arguments) -> {
                     if (method.getName().equals("createTopics") && arguments.length == 1) {
                         return new TopicCreator(admin, new CreateTopicsOptions())
                                 .create((Collection<NewTopic>) arguments[0]);

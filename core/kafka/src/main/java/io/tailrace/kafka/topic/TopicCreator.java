@@ -68,7 +68,7 @@ final class TopicCreator {
             KafkaFutureImpl<CreateTopicsResult.TopicMetadataAndConfig> result = new KafkaFutureImpl<>();
             results.put(topic.name(), result);
             KafkaFuture<Void> future = Objects.requireNonNull(firstAttempt.get(topic.name()));
-            var _ = future.whenComplete((ignored, error) -> {
+            var _ = future.whenComplete((_, error) -> {
                 if (error == null || !isPolicyError(error)) {
                     finish(topic, future, result);
                 } else {
@@ -141,9 +141,9 @@ final class TopicCreator {
     private Config effectiveConfig(NewTopic topic, Set<String> omitted) {
         try {
             return AdminCalls.await(dryRun(topic, omitted).config(topic.name()));
-        } catch (TopicAuthorizationException e) {
+        } catch (TopicAuthorizationException _) {
             return new Config(List.of());
-        } catch (UnsupportedVersionException e) {
+        } catch (UnsupportedVersionException _) {
             // A multi-catch would compile to a superclass that the two do not share in older clients.
             return new Config(List.of());
         }

@@ -33,8 +33,7 @@ public record TopicGeneration(int number, String topicId) {
      * @throws org.apache.kafka.common.KafkaException if the cluster is unreachable
      */
     public static int of(String topic, Admin admin, KafkaConfig kafka, String operationsTopic) {
-        TopicGeneration current = update(
-                        List.of(topic), admin, new OperationsTopic(kafka, operationsTopic), recreated -> {})
+        TopicGeneration current = update(List.of(topic), admin, new OperationsTopic(kafka, operationsTopic), _ -> {})
                 .get(topic);
         if (current == null) {
             throw new UnknownTopicOrPartitionException("topic " + topic + " is missing");

@@ -96,7 +96,7 @@ public final class TopicProvisioner {
         List<TopicSpec> missing = findMissing(specs, verifyOnly, List.of());
         if (!missing.isEmpty()) {
             requireCreatable(missing);
-            create(missing, name -> {});
+            create(missing, _ -> {});
         }
     }
 
@@ -224,7 +224,7 @@ public final class TopicProvisioner {
             // The router's client for creations is created at its first call.
             return CompletableFuture.failedFuture(noClient);
         }
-        var _ = created.whenComplete((ignored, error) -> {
+        var _ = created.whenComplete((_, error) -> {
             if (error == null) {
                 logCreated(spec);
                 result.complete(null);

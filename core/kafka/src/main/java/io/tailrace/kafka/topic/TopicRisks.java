@@ -90,7 +90,7 @@ public record TopicRisks(Admin admin, TailraceConfig config) {
             return AdminCalls.await(answer).entries().stream()
                     .filter(entry -> entry.value() != null)
                     .collect(Collectors.toMap(ConfigEntry::name, ConfigEntry::value));
-        } catch (UnknownTopicOrPartitionException | AuthorizationException e) {
+        } catch (UnknownTopicOrPartitionException | AuthorizationException _) {
             return Map.of();
         }
     }

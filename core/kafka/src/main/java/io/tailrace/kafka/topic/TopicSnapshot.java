@@ -111,9 +111,9 @@ public record TopicSnapshot(Map<String, TopicDescription> existing, Map<String, 
         admin.describeTopics(topics, options()).topicNameValues().forEach((topic, answer) -> {
             try {
                 found.put(topic, AdminCalls.await(answer));
-            } catch (UnknownTopicOrPartitionException ignored) {
+            } catch (UnknownTopicOrPartitionException _) {
                 // The topic is missing.
-            } catch (AuthorizationException e) {
+            } catch (AuthorizationException _) {
                 // Kafka's own exception does not name the topic.
                 refusals.put(topic, new TopicAuthorizationException(Set.of(topic)));
             } catch (InvalidTopicException e) {

@@ -290,7 +290,7 @@ public record TopicSpec(
         long value;
         try {
             value = Long.parseLong(actual);
-        } catch (NumberFormatException e) {
+        } catch (NumberFormatException _) {
             return false;
         }
         boolean unlimited = isRetention(setting) && value == FOREVER;

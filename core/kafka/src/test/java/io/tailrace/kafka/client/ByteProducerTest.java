@@ -78,7 +78,7 @@ class ByteProducerTest {
         try (KafkaProducer<byte[], byte[]> producer = inTransaction(stack, topic, 3_000)) {
             try {
                 // The callback holds the network thread.
-                var _ = producer.send(record(topic, "first"), (metadata, failure) -> released.join());
+                var _ = producer.send(record(topic, "first"), (_, _) -> released.join());
                 assertThatThrownBy(producer::commitTransaction)
                         .isInstanceOf(TimeoutException.class)
                         .hasMessage("Kafka did not acknowledge the records of a transaction within 3000 ms");

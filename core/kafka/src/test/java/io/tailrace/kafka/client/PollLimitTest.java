@@ -47,7 +47,7 @@ class PollLimitTest {
                 .mapToObj(each -> new TopicPartition(topic, each))
                 .toList();
         List<List<Long>> offsets =
-                partitions.stream().<List<Long>>map(each -> new ArrayList<>()).toList();
+                partitions.stream().<List<Long>>map(_ -> new ArrayList<>()).toList();
         try (var consumer = KafkaClients.consumer(ClientSettings.consumer(kafka))) {
             consumer.assign(partitions);
             consumer.seekToBeginning(partitions);

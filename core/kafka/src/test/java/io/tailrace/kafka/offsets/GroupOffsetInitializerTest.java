@@ -242,17 +242,17 @@ class GroupOffsetInitializerTest {
         commitOffset(partition0, 3);
         checkpoint.save(admin);
         ensure();
-        assertThat(checkpoint.needsFinishedRows(admin, any -> true)).isFalse();
+        assertThat(checkpoint.needsFinishedRows(admin, _ -> true)).isFalse();
         commitOffset(partition0, 4);
         AdminCalls.await(admin.deleteConsumerGroups(List.of(group)).all());
-        assertThat(checkpoint.needsFinishedRows(admin, any -> true)).isTrue();
+        assertThat(checkpoint.needsFinishedRows(admin, _ -> true)).isTrue();
 
         ensure();
 
         assertThat(offsets()).containsOnly(Map.entry(partition0, 3L), Map.entry(partition1, 0L));
-        assertThat(checkpoint.needsFinishedRows(admin, any -> true)).isTrue();
+        assertThat(checkpoint.needsFinishedRows(admin, _ -> true)).isTrue();
         commitOffset(partition0, 5);
-        assertThat(checkpoint.needsFinishedRows(admin, any -> true)).isFalse();
+        assertThat(checkpoint.needsFinishedRows(admin, _ -> true)).isFalse();
     }
 
     @Test

@@ -49,7 +49,7 @@ class GroupProgressTest {
         topic.deleteBefore(topic.second, 3);
         GroupProgress idle = at(OffsetMetadata.offsetOnly(2)).including(List.of(topic.second));
 
-        assertThat(idle.firstUnread(scanner, Map.of(topic.first, 6L, topic.second, 3L), patient, any -> true))
+        assertThat(idle.firstUnread(scanner, Map.of(topic.first, 6L, topic.second, 3L), patient, _ -> true))
                 .isEmpty();
         assertThat(idle.backlog(scanner, patient).values())
                 .extracting(PartitionBacklog::firstOffset, PartitionBacklog::records)
@@ -83,9 +83,9 @@ class GroupProgressTest {
         GroupProgress progress = GroupProgress.read(topic.admin, stack.namespace());
 
         assertThat(progress.finishedUpTo()).isEqualTo(Map.of(topic.first, 1L));
-        assertThat(progress.firstUnread(scanner, Map.of(topic.first, 3L), patient, any -> true))
+        assertThat(progress.firstUnread(scanner, Map.of(topic.first, 3L), patient, _ -> true))
                 .isEmpty();
-        assertThat(progress.firstUnread(scanner, Map.of(topic.first, 6L), patient, any -> true))
+        assertThat(progress.firstUnread(scanner, Map.of(topic.first, 6L), patient, _ -> true))
                 .contains(new Unread(topic.first, 3));
         assertThat(progress.firstUnread(scanner, Map.of(topic.first, 6L), patient, record -> record.offset() != 3))
                 .contains(new Unread(topic.first, 4));
@@ -109,7 +109,7 @@ class GroupProgressTest {
         GroupProgress progress = at(OffsetMetadata.offsetOnly(0));
 
         ScanLimit brief = ScanLimit.total(Duration.ofMillis(300));
-        assertThat(progress.firstUnread(scanner, Map.of(topic.first, 1L), brief, any -> true))
+        assertThat(progress.firstUnread(scanner, Map.of(topic.first, 1L), brief, _ -> true))
                 .contains(new Unread(topic.first, 0));
         assertThat(progress.backlog(scanner, patient).values())
                 .extracting(PartitionBacklog::records)

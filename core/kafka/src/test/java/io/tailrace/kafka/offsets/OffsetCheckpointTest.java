@@ -66,7 +66,7 @@ class OffsetCheckpointTest {
     void doesNotRereadRecordsOfPurgedRows() {
         start();
         commit();
-        assertThat(checkpoint().needsFinishedRows(admin, any -> true)).isFalse();
+        assertThat(checkpoint().needsFinishedRows(admin, _ -> true)).isFalse();
         assertThat(expireAndRestart()).isOne();
     }
 
@@ -74,10 +74,10 @@ class OffsetCheckpointTest {
     void allowsPurgeOnceUnreadRecordsAreDeleted() {
         start();
         expireAndRestart();
-        assertThat(checkpoint().needsFinishedRows(admin, any -> true)).isTrue();
+        assertThat(checkpoint().needsFinishedRows(admin, _ -> true)).isTrue();
         AdminCalls.await(admin.deleteRecords(Map.of(input, RecordsToDelete.beforeOffset(1)))
                 .all());
-        assertThat(checkpoint().needsFinishedRows(admin, any -> true)).isFalse();
+        assertThat(checkpoint().needsFinishedRows(admin, _ -> true)).isFalse();
     }
 
     @Test

@@ -95,7 +95,7 @@ class RewoundOffsetsTest {
         Map<TopicPartition, OffsetAndMetadata> committed = Map.of(input, new OffsetAndMetadata(1));
 
         assertThat(new RewoundOffsets(config).find(admin, committed)).isEmpty();
-        assertThat(new RewoundOffsets(config).findForReader(admin, committed, any -> false))
+        assertThat(new RewoundOffsets(config).findForReader(admin, committed, _ -> false))
                 .isEqualTo(Map.of(input, new OffsetAndMetadata(3)));
     }
 

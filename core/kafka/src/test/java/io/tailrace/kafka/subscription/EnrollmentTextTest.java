@@ -70,14 +70,14 @@ class EnrollmentTextTest {
                     some(random),
                     "-id_",
                     random.longs(1 + random.nextInt(12), 0, 1L << 48).boxed().toList(),
-                    Optional.of(ranges).filter(any -> random.nextBoolean()));
+                    Optional.of(ranges).filter(_ -> random.nextBoolean()));
             Enrollment enrollment = new Enrollment(
                     "billing",
                     any(List.of(OnDeadLetter.values()), random),
                     spans,
                     some(random),
                     random.nextBoolean(),
-                    Optional.of(catchUp).filter(any -> random.nextBoolean()));
+                    Optional.of(catchUp).filter(_ -> random.nextBoolean()));
 
             assertThat(EnrollmentText.parse(EnrollmentText.format(enrollment))).isEqualTo(enrollment);
         }
@@ -88,11 +88,11 @@ class EnrollmentTextTest {
     }
 
     private static List<String> some(Random random) {
-        return PATTERNS.stream().filter(any -> random.nextBoolean()).toList();
+        return PATTERNS.stream().filter(_ -> random.nextBoolean()).toList();
     }
 
     private static Optional<Instant> time(Random random) {
         return Optional.of(Instant.ofEpochSecond(random.nextInt(Integer.MAX_VALUE), random.nextInt(1_000_000_000)))
-                .filter(any -> random.nextBoolean());
+                .filter(_ -> random.nextBoolean());
     }
 }

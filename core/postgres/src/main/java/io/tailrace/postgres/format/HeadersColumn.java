@@ -82,7 +82,7 @@ public record HeadersColumn(Map<String, Bytes> valid, List<String> problems, boo
                 }
             }
             return headers.build();
-        } catch (IOException e) {
+        } catch (IOException _) {
             return headers.build();
         }
     }
@@ -127,7 +127,7 @@ public record HeadersColumn(Map<String, Bytes> valid, List<String> problems, boo
                 parser.skipChildren();
             }
             return false;
-        } catch (IOException e) {
+        } catch (IOException _) {
             return false;
         }
     }

@@ -97,7 +97,7 @@ public final class OutboxReader {
                         Sql.array(connection, "text", wanted, Identity::orderingKey),
                         Sql.array(connection, "text", wanted, Identity::tenant))
                 .stream()
-                .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue, (first, same) -> first));
+                .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue, (first, _) -> first));
     }
 
     public Optional<OutboxRow> find(Connection connection, Identity wanted) throws SQLException {

@@ -94,7 +94,7 @@ public final class Backend implements AutoCloseable {
     public Optional<Snapshot<TailraceConfig>> failedDiscovery() {
         Snapshot.State<TailraceConfig> state = discovered.get(Deadline.after(Duration.ZERO));
         return Optional.of(discovered)
-                .filter(any -> state.value().isEmpty() && state.error().isPresent());
+                .filter(_ -> state.value().isEmpty() && state.error().isPresent());
     }
 
     /**
@@ -174,7 +174,7 @@ public final class Backend implements AutoCloseable {
 
     /** Like {@link #fromKafka}, for a result that changes only when the topic has a new record. */
     public <T> Snapshot<T> fromTopic(String topic, List<?> key, Supplier<T> read) {
-        return fromKafka(key, watch.onChange(List.of(topic), read, any -> true));
+        return fromKafka(key, watch.onChange(List.of(topic), read, _ -> true));
     }
 
     /** @param key names the read and all its arguments; equal keys share a snapshot */
@@ -215,12 +215,12 @@ public final class Backend implements AutoCloseable {
     }
 
     private synchronized Executor worker(SourceConfig source) {
-        return databases.computeIfAbsent(source.name(), any -> workers(1));
+        return databases.computeIfAbsent(source.name(), _ -> workers(1));
     }
 
     @SuppressWarnings("unchecked") // A key names its read, and so its type.
     private synchronized <T> Snapshot<T> snapshot(List<?> key, Supplier<Snapshot<T>> create) {
-        Snapshot<?> found = snapshots.computeIfAbsent(key, any -> create.get());
+        Snapshot<?> found = snapshots.computeIfAbsent(key, _ -> create.get());
         if (snapshots.size() > MAX_SNAPSHOTS) {
             snapshots.remove(snapshots.keySet().iterator().next());
         }

@@ -71,7 +71,7 @@ public final class Snapshot<T> {
     private long invalidations;
 
     Snapshot(Supplier<T> read, Pace pace, Executor worker, Clock clock) {
-        this(read, pace, any -> Optional.empty(), worker, clock);
+        this(read, pace, _ -> Optional.empty(), worker, clock);
     }
 
     /** @param measuredDuration for a read that times its own work; the pace then applies from the first read on */
@@ -117,7 +117,7 @@ public final class Snapshot<T> {
             while (isReading && !deadline.isExpired()) {
                 TimeUnit.NANOSECONDS.timedWait(this, deadline.remainingNanos());
             }
-        } catch (InterruptedException e) {
+        } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
         }
         return state;

@@ -53,7 +53,7 @@ record CachedReadings(TailraceConfig config, Backend backend, RowPages rows, Vis
     @Override
     public Reading<Optional<History>> history() {
         return lastHour()
-                .map(read -> Optional.of(read).filter(any -> config.topics().history()));
+                .map(read -> Optional.of(read).filter(_ -> config.topics().history()));
     }
 
     Reading<History> lastHour() {
@@ -139,6 +139,6 @@ record CachedReadings(TailraceConfig config, Backend backend, RowPages rows, Vis
             return Reading.failed(state.error().get());
         }
         boolean isLeftOver = snapshot.isLeftOver(state);
-        return visit.read(snapshot).filter(any -> !isLeftOver).map(Reading::of).orElseGet(Reading::pending);
+        return visit.read(snapshot).filter(_ -> !isLeftOver).map(Reading::of).orElseGet(Reading::pending);
     }
 }

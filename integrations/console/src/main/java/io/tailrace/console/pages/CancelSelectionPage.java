@@ -119,7 +119,7 @@ record CancelSelectionPage(Backend backend) {
                             Optional.empty(),
                             visit.request().parameter("key"),
                             visit.request().parameter("tenant"))
-                    .filter(any -> ticked.isEmpty());
+                    .filter(_ -> ticked.isEmpty());
             return div(
                     CommandPages.partialNotice(source, scan),
                     Ui.empty(objection.orElse("None of these commands is in the list any more.")));

@@ -334,7 +334,7 @@ record CommandChangePage(Backend backend) {
             return LocalDateTime.parse(form.required("at"))
                     .atZone(ZoneId.of(form.parameter("zone").orElse("UTC")))
                     .toOffsetDateTime();
-        } catch (DateTimeException e) {
+        } catch (DateTimeException _) {
             throw new BadRequestException("Write the due time like 2030-01-01T09:00.");
         }
     }

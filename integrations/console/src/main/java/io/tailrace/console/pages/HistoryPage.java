@@ -67,7 +67,7 @@ public final class HistoryPage {
                 command,
                 choice(request, times, window),
                 each(times.window().stream()
-                        .map(valid -> visit.show(
+                        .map(_ -> visit.show(
                                 snapshot(request, window, name),
                                 history -> new HistoryView(history, visit.zone(), name.orElse("")).page(request)))));
     }

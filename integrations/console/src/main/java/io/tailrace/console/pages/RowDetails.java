@@ -109,7 +109,7 @@ final class RowDetails {
     DomContent actions(Visit visit, String id, RowTrace.Row row, RowTrace.Delivery delivery) {
         RowState state = delivery.progress().state();
         var actions = div().withClass("actions");
-        delivery.letterId().filter(any -> !visit.readOnly()).ifPresent(letter -> {
+        delivery.letterId().filter(_ -> !visit.readOnly()).ifPresent(letter -> {
             LetterQuery query = new LetterQuery(Map.of("channel", delivery.channel(), "id", letter));
             boolean isHead =
                     delivery.queue().filter(key -> key.head().id().equals(id)).isPresent();

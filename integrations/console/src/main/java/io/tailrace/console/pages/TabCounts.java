@@ -69,7 +69,7 @@ public record TabCounts(Backend backend, RowPages rows, Visit visit) {
                 "pending commands",
                 sources().map(source -> CommandPages.counts(backend, source)),
                 scan -> Total.ofCommands(scan, RowState.PENDING),
-                scan -> Tone.MUTED);
+                _ -> Tone.MUTED);
     }
 
     private Count keys() {

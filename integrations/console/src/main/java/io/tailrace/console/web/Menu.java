@@ -19,7 +19,7 @@ import java.util.function.Function;
 public record Menu(Function<String, Optional<Count>> counts) {
 
     /** For an error page, which must not start any read. */
-    public static final Menu WITHOUT_COUNTS = new Menu(path -> Optional.empty());
+    public static final Menu WITHOUT_COUNTS = new Menu(_ -> Optional.empty());
 
     private static final List<Section> SECTIONS = List.of(
             new Section("Overview", new Tab("Overview", "")),

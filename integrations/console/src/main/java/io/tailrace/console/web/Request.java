@@ -36,7 +36,7 @@ public record Request(
                     values.put(
                             URLDecoder.decode(parts[0], StandardCharsets.UTF_8),
                             URLDecoder.decode(parts[1], StandardCharsets.UTF_8));
-                } catch (IllegalArgumentException e) {
+                } catch (IllegalArgumentException _) {
                     throw new BadRequestException("The address has an incomplete escape. Write a percent sign as %25.");
                 }
             }

@@ -33,8 +33,8 @@ public final class TimeFields {
         this.request = request;
         this.zone = BrowserZone.of(request);
         boolean isSinceValid = read(SINCE, typed(SINCE), Optional.empty(), now).isPresent();
-        this.window = read(UNTIL, typed(SINCE).filter(any -> isSinceValid), typed(UNTIL), now)
-                .filter(any -> isSinceValid);
+        this.window = read(UNTIL, typed(SINCE).filter(_ -> isSinceValid), typed(UNTIL), now)
+                .filter(_ -> isSinceValid);
     }
 
     /** Returns empty if a field is wrong. The page then shows the form, and no results. */
@@ -80,7 +80,7 @@ public final class TimeFields {
     private Optional<Instant> fixedTime(String name) {
         return typed(name)
                 .filter(text -> !TimeText.isAge(text))
-                .flatMap(any -> window)
+                .flatMap(_ -> window)
                 .map(name.equals(SINCE) ? TimeWindow::since : TimeWindow::until);
     }
 

@@ -72,7 +72,7 @@ public final class Visit {
     /** For data that the page can do without: empty after a failed read, and the layout shows neither age nor error. */
     public <T> Optional<T> tryRead(Snapshot<T> snapshot) {
         Snapshot.State<T> state = snapshot.get(deadline);
-        return state.value().filter(any -> state.error().isEmpty());
+        return state.value().filter(_ -> state.error().isEmpty());
     }
 
     /**
@@ -100,7 +100,7 @@ public final class Visit {
 
     /** Marks old data that was {@link #read}. It is always one element, so that a refresh leaves its neighbours alone. */
     public DomContent ageIfOld(Snapshot<?> snapshot) {
-        return age(Optional.ofNullable(ages.get(snapshot)).filter(any -> isOld(snapshot)));
+        return age(Optional.ofNullable(ages.get(snapshot)).filter(_ -> isOld(snapshot)));
     }
 
     /** Marks a figure that comes from all the data that the page has read so far. */

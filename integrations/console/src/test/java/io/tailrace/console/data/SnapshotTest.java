@@ -91,7 +91,7 @@ class SnapshotTest {
     @Test
     void measuredDurationAppliesFromTheFirstRead() {
         snapshot = new Snapshot<>(
-                this::read, Snapshot.Pace.TABLE_SCAN, any -> Optional.of(Duration.ofSeconds(2)), queued::add, clock);
+                this::read, Snapshot.Pace.TABLE_SCAN, _ -> Optional.of(Duration.ofSeconds(2)), queued::add, clock);
         lookAfter(0);
 
         assertThat(lookAfter(399).value()).contains(1);

@@ -63,8 +63,8 @@ class DeadLetterPagesTest {
                 0,
                 60,
                 n -> "order %s of u%s@example.org is unknown\nDetail: hidden".formatted(UUID.randomUUID(), n));
-        write("events", 60, 62, n -> "<b>Declined</b> \uD83D\uDCB3");
-        write("commands", 62, 63, n -> "timed out");
+        write("events", 60, 62, _ -> "<b>Declined</b> \uD83D\uDCB3");
+        write("commands", 62, 63, _ -> "timed out");
 
         String groups = get("dead-letters");
         assertThat(groups)
@@ -96,7 +96,7 @@ class DeadLetterPagesTest {
     @Test
     void theTabCountsOnlyTheNewestOfManyDeadLetters(Stack stack) {
         stack.createTopic("commands.dlq", 1);
-        write("events", 0, 12_000, n -> "failed");
+        write("events", 0, 12_000, _ -> "failed");
 
         await().atMost(Duration.ofMinutes(2))
                 .untilAsserted(() -> assertThat(request("").body()).containsPattern("dead letters: 1[01],\\d{3}\\+"));
@@ -105,13 +105,13 @@ class DeadLetterPagesTest {
     @Test
     void discardsOnlyWhatWasConfirmedAndLogsIt(Stack stack) {
         List.of("operations", "events.retry").forEach(topic -> stack.createTopic(topic, 1));
-        write("events", 0, 1, n -> "failed");
-        write("events", 2, 3, n -> "failed");
+        write("events", 0, 1, _ -> "failed");
+        write("events", 2, 3, _ -> "failed");
         String groups = get("dead-letters");
         assertThat(groups).contains("At least 2 dead letters", "commands.dlq is missing");
         String outdated = follow(groups, "Discard…");
-        write("events", 1, 2, n -> "failed");
-        write("events", 3, 4, n -> "failed");
+        write("events", 1, 2, _ -> "failed");
+        write("events", 3, 4, _ -> "failed");
 
         String again = submit("discard", outdated, "Nothing was changed");
         String confirmation = get(again);
@@ -133,7 +133,7 @@ class DeadLetterPagesTest {
     @Test
     void discardsOneTenantOfAGroup(Stack stack) {
         List.of("operations", "events.retry", "commands.dlq").forEach(topic -> stack.createTopic(topic, 1));
-        write("events", 0, 5, n -> "failed");
+        write("events", 0, 5, _ -> "failed");
 
         String south = follow(get("dead-letters"), "<span> south");
         assertThat(south).contains("2 dead letters", "--tenant &#x27; south&#x27;");
@@ -150,7 +150,7 @@ class DeadLetterPagesTest {
     @Test
     void noTickNeverSelectsAll(Stack stack) {
         List.of("operations", "events.retry", "commands.dlq").forEach(topic -> stack.createTopic(topic, 1));
-        write("events", 0, 2, n -> "failed");
+        write("events", 0, 2, _ -> "failed");
         String list = get("letters?channel=events");
 
         assertThat(List.of(tick("replay", list), tick("discard", list), "replay?selected=", "skip?selected=cut-off"))
@@ -171,8 +171,8 @@ class DeadLetterPagesTest {
         List.of("operations", "raw.events", "events.retry", "commands.dlq", "billing.dlq", "billing.retry")
                 .forEach(topic -> stack.createTopic(topic, 1));
         // One event has died in two channels, and two other events have its row id.
-        write("events", 0, 3, n -> "row-0", n -> "events " + n + " failed");
-        write("billing", 0, 2, n -> "row-0", n -> "billing " + n + " failed");
+        write("events", 0, 3, _ -> "row-0", n -> "events " + n + " failed");
+        write("billing", 0, 2, _ -> "row-0", n -> "billing " + n + " failed");
         String list = get("letters");
         assertThat(causes(list)).containsExactly("events 0", "events 1", "events 2", "billing 0", "billing 1");
 
@@ -212,7 +212,7 @@ class DeadLetterPagesTest {
         List<TailraceConfig> each = config.eachSource();
         for (int source = 0; source < 2; source++) {
             config = each.get(source);
-            write("commands", source, source + 1, n -> "row-0", n -> "source " + n + " failed");
+            write("commands", source, source + 1, _ -> "row-0", n -> "source " + n + " failed");
         }
         String list = get("letters");
         assertThat(list).containsSubsequence("/books<", "source 0", "/shop<", "source 1");
@@ -225,7 +225,7 @@ class DeadLetterPagesTest {
     void tickedDeadLettersThatAreGoneAreNotReplacedByOthers(Stack stack) {
         List.of("operations", "raw.events", "events.retry", "commands.dlq")
                 .forEach(topic -> stack.createTopic(topic, 1));
-        write("events", 0, 4, n -> "failed");
+        write("events", 0, 4, _ -> "failed");
         String list = get("letters");
         String outdated = get(tick("discard", list, 0, 1, 2));
         submit("discard", get(tick("discard", list, 1)), "1 discarded");
@@ -248,9 +248,9 @@ class DeadLetterPagesTest {
     @Test
     void aChannelThatFailsDoesNotHideWhatWasDiscardedInAnother(Stack stack) {
         List.of("operations", "events.retry", "commands.dlq").forEach(topic -> stack.createTopic(topic, 1));
-        write("events", 0, 1, n -> "failed");
+        write("events", 0, 1, _ -> "failed");
         // This database has no schema, so no command can be cancelled.
-        write("commands", 1, 2, n -> new UUID(0, n).toString(), n -> "commands 1 failed");
+        write("commands", 1, 2, n -> new UUID(0, n).toString(), _ -> "commands 1 failed");
 
         String confirmation = get(tick("discard", get("letters"), 0, 1));
         String next = submit("discard", confirmation, "Discard in events: 1 discarded. Discard in commands failed: ");

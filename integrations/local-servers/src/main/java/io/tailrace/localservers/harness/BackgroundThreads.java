@@ -60,7 +60,7 @@ public final class BackgroundThreads implements AutoCloseable {
         for (Thread thread : threads) {
             try {
                 TimeUnit.NANOSECONDS.timedJoin(thread, deadline - System.nanoTime());
-            } catch (InterruptedException e) {
+            } catch (InterruptedException _) {
                 Thread.currentThread().interrupt();
             }
             if (thread.isAlive()) {

@@ -72,7 +72,7 @@ public final class BrokerCluster implements AutoCloseable {
     }
 
     private static List<Integer> freePorts() {
-        return NODES.stream().map(node -> LocalPorts.findFree()).toList();
+        return NODES.stream().map(_ -> LocalPorts.findFree()).toList();
     }
 
     /** Arguments: the data directory, the port, the cluster's id, the node's id and all controller ports. */

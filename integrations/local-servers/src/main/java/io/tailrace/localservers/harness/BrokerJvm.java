@@ -88,7 +88,7 @@ public class BrokerJvm implements AutoCloseable {
         EmbeddedBroker broker = builder.start();
         // The start disables Kafka's exit. A broker with a JVM of its own must end at a fatal fault, such as a full
         // disk.
-        Exit.Procedure halt = (status, message) -> Runtime.getRuntime().halt(status);
+        Exit.Procedure halt = (status, _) -> Runtime.getRuntime().halt(status);
         Exit.setExitProcedure(halt);
         Exit.setHaltProcedure(halt);
         System.out.println(UP + broker.port());

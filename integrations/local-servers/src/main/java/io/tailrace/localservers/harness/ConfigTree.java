@@ -25,7 +25,7 @@ public final class ConfigTree {
         String[] path = name.split("\\.", -1);
         Map<String, Object> section = root;
         for (int i = 0; i < path.length - 1; i++) {
-            section = (Map<String, Object>) section.computeIfAbsent(path[i], any -> new TreeMap<String, Object>());
+            section = (Map<String, Object>) section.computeIfAbsent(path[i], _ -> new TreeMap<String, Object>());
         }
         section.put(path[path.length - 1], value);
         return this;

@@ -145,7 +145,7 @@ public class JavaProcess implements AutoCloseable {
         try {
             process.getOutputStream().write((line + "\n").getBytes(StandardCharsets.UTF_8));
             process.getOutputStream().flush();
-        } catch (IOException e) {
+        } catch (IOException _) {
             // The process has ended. The next wait for a line reports that.
         }
     }
@@ -247,7 +247,7 @@ public class JavaProcess implements AutoCloseable {
                     notifyAll();
                 }
             }
-        } catch (IOException e) {
+        } catch (IOException _) {
             // The pipe of a killed process may break instead of ending.
         } finally {
             synchronized (this) {

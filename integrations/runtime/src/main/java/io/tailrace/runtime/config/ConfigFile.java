@@ -34,7 +34,7 @@ public final class ConfigFile {
     public static String readText(Path file) {
         try {
             return TextFile.read(file);
-        } catch (NoSuchFileException e) {
+        } catch (NoSuchFileException _) {
             throw new InvalidConfigException(file + ": does not exist");
         } catch (IOException unreadable) {
             throw new InvalidConfigException(file + ": cannot be read: " + TextFile.describeError(unreadable));

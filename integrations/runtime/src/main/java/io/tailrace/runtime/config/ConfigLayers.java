@@ -16,7 +16,7 @@ public record ConfigLayers(List<Layer> layers) implements ConfigCustomizer {
         /** Labels the keys with the customizer's class, or for a lambda with the class that contains it. */
         public static Layer inCode(ConfigCustomizer customizer) {
             String name = customizer.getClass().getName().replaceFirst("\\$\\$.*", "");
-            return new Layer(customizer, key -> new Origin(Origin.Kind.CODE, name));
+            return new Layer(customizer, _ -> new Origin(Origin.Kind.CODE, name));
         }
     }
 

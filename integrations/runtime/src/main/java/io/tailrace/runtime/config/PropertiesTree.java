@@ -41,7 +41,7 @@ final class PropertiesTree {
             }
             String bracketed = segment.group(1);
             if (bracketed != null && depth > 0 && INDEX.matcher(bracketed).matches()) {
-                node = node.items.computeIfAbsent(Integer.valueOf(bracketed), index -> new PropertiesTree());
+                node = node.items.computeIfAbsent(Integer.valueOf(bracketed), _ -> new PropertiesTree());
                 continue;
             }
             node = node.child(bracketed == null ? segment.group(2) : bracketed);
@@ -54,7 +54,7 @@ final class PropertiesTree {
     }
 
     private PropertiesTree child(String name) {
-        return children.computeIfAbsent(name, any -> new PropertiesTree());
+        return children.computeIfAbsent(name, _ -> new PropertiesTree());
     }
 
     private Map<String, Object> toMap(String prefix) {

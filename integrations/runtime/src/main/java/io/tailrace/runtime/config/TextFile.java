@@ -22,7 +22,7 @@ public final class TextFile {
         String text;
         try {
             text = Files.readString(file);
-        } catch (CharacterCodingException e) {
+        } catch (CharacterCodingException _) {
             throw new CharConversionException(NOT_UTF_8);
         }
         // ASCII in UTF-16 or UTF-32 is valid UTF-8, with zeros between the characters.

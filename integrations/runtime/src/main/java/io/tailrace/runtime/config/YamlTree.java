@@ -73,7 +73,7 @@ public record YamlTree(Map<String, ?> root, Map<String, Integer> lines) {
         LoaderOptions options = new LoaderOptions();
         options.setMaxAliasesForCollections(MAX_NODES);
         // Safe, because no object is constructed from a tag. Unknown tags are reported later, with their key.
-        options.setTagInspector(tag -> true);
+        options.setTagInspector(_ -> true);
         List<Node> documents = new ArrayList<>();
         try {
             new Yaml(options).composeAll(new StringReader(text)).forEach(documents::add);

@@ -45,7 +45,7 @@ public enum PartType {
             case ENGINE ->
                 MultiSourcePart.of(config, singleSource -> createEngine(singleSource, metrics, clock, onStuck));
             case ROUTER -> {
-                RouterMetrics.GAUGE_PREFIXES.forEach(prefix -> removeGauges(metrics, prefix, any -> true));
+                RouterMetrics.GAUGE_PREFIXES.forEach(prefix -> removeGauges(metrics, prefix, _ -> true));
                 yield new OutboxRouter(config, metrics, clock);
             }
             case EXECUTOR -> {

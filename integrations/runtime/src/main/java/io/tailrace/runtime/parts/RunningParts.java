@@ -98,7 +98,7 @@ public final class RunningParts implements AutoCloseable {
         close();
         Throwable failure = parts.stream()
                 .flatMap(part -> Stream.ofNullable(failures.get(part)))
-                .reduce((earlier, later) -> later)
+                .reduce((_, later) -> later)
                 .orElseThrow();
         if (failure instanceof Error error) {
             throw error;
@@ -113,7 +113,7 @@ public final class RunningParts implements AutoCloseable {
             while (thread.isAlive()) {
                 try {
                     thread.join();
-                } catch (InterruptedException e) {
+                } catch (InterruptedException _) {
                     interrupted = true;
                     threads.forEach(Thread::interrupt);
                 }
@@ -167,7 +167,7 @@ public final class RunningParts implements AutoCloseable {
                 CompletableFuture.runAsync(() -> closeInOrder(open), task -> Daemons.start("tailrace-close", task));
         try {
             closing.get(closeTimeout.toMillis(), TimeUnit.MILLISECONDS);
-        } catch (TimeoutException e) {
+        } catch (TimeoutException _) {
             LOG.error(
                     "Parts of this process (engine, router or executor) did not close within {} s of shutdown and are abandoned: {}",
                     closeTimeout.toSeconds(),

@@ -55,7 +55,7 @@ class ConfigReloaderCloseTest {
                 () -> "sales-2",
                 ConfigReloaderCloseTest::routingTo,
                 routingTo("sales"),
-                routes -> blockReload(),
+                _ -> blockReload(),
                 NEVER,
                 closeTimeout);
         reloader.requestReload();

@@ -86,7 +86,7 @@ class DrainEventsTest {
 
     @Test
     void eachSubscriptionHandlesAnEventOnceAndFollowUpsRun() throws SQLException {
-        var archive = EventHandler.of("archive", "*", Placed.class, (order, event) -> Result.success());
+        var archive = EventHandler.of("archive", "*", Placed.class, (_, _) -> Result.success());
         tailrace =
                 TailraceTesting.on(connection, handlers.toBuilder().add(archive).build());
         place("a", 1);
@@ -106,8 +106,8 @@ class DrainEventsTest {
         tailrace = TailraceTesting.on(
                 connection,
                 Handlers.builder()
-                        .add(EventHandler.of("plans", "*", DayOfWeek.class, (day, event) -> Result.success()))
-                        .add(CommandHandler.of("plan", DayOfWeek.class, (day, command) -> Result.success()))
+                        .add(EventHandler.of("plans", "*", DayOfWeek.class, (_, _) -> Result.success()))
+                        .add(CommandHandler.of("plan", DayOfWeek.class, (_, _) -> Result.success()))
                         .build());
         CLIENT.outbox().publish(connection, Event.of("sales.planned").json("\"HOLIDAY\""));
         CLIENT.commands()
@@ -121,7 +121,7 @@ class DrainEventsTest {
 
     @Test
     void eventsRunWithoutAnnotatedMethods() throws SQLException {
-        var archive = EventHandler.of("archive", "*", Placed.class, (order, event) -> Result.success());
+        var archive = EventHandler.of("archive", "*", Placed.class, (_, _) -> Result.success());
         tailrace =
                 TailraceTesting.on(connection, Handlers.builder().add(archive).build());
         place("a", 1);

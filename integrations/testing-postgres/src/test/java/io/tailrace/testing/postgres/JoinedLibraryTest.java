@@ -21,7 +21,7 @@ class JoinedLibraryTest {
     void joiningDataSourceLendsTheTestsConnection() throws SQLException {
         TestDatabase database = TestDatabase.create();
         var joining = new JoiningDataSource(database.dataSource());
-        var bill = CommandHandler.of("bill", Integer.class, (cents, command) -> {
+        var bill = CommandHandler.of("bill", Integer.class, (cents, _) -> {
             try (var lent = joining.getConnection();
                     var insert = lent.createStatement()) {
                 insert.execute("INSERT INTO invoice VALUES (" + cents + ")");

@@ -159,7 +159,7 @@ final class ReplayCodec {
 
     static <K, V> Map<K, V> readMap(ByteReader in, Supplier<K> key, Supplier<V> value) {
         Map<K, V> map = new LinkedHashMap<>();
-        IntStream.range(0, in.readVarint()).forEach(any -> map.put(key.get(), value.get()));
+        IntStream.range(0, in.readVarint()).forEach(_ -> map.put(key.get(), value.get()));
         return map;
     }
 }

@@ -153,7 +153,7 @@ final class ReplayEvidence {
 
     private Function<Row, Finding> inRouter() {
         if (hasUnreadReplay()) {
-            return row -> Finding.WAITING;
+            return _ -> Finding.WAITING;
         }
         changelog.catchUp(TopicScanner.READ_TIMEOUT, waiting::clear, waiting::apply);
         Map<Long, Set<LaneKey>> lanesByPlace = lanesByPlace();
@@ -172,7 +172,7 @@ final class ReplayEvidence {
         Map<Long, Set<LaneKey>> lanes = new HashMap<>();
         waiting.lanes().forEach((lane, rows) -> {
             for (Location row : rows.keySet()) {
-                lanes.computeIfAbsent(row.place().packed(), any -> new HashSet<>())
+                lanes.computeIfAbsent(row.place().packed(), _ -> new HashSet<>())
                         .add(lane);
             }
         });

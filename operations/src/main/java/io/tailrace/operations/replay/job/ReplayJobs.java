@@ -361,7 +361,7 @@ public final class ReplayJobs implements AutoCloseable {
         runs.keySet().forEach(ReplayRun::cancel);
         try {
             awaitIdle(Duration.ofMillis(CLOSE_TIMEOUT_MS));
-        } catch (InterruptedException e) {
+        } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
         }
     }

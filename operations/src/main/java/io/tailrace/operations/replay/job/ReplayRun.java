@@ -91,7 +91,7 @@ final class ReplayRun {
         try (writer) {
             try {
                 save(runSteps(), "");
-            } catch (InterruptedException e) {
+            } catch (InterruptedException _) {
                 save(State.INTERRUPTED, "");
             } catch (RuntimeException e) {
                 return fail(e);

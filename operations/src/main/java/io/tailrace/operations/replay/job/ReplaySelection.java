@@ -48,7 +48,7 @@ public record ReplaySelection(
     /** Returns a copy that relies on the time of the failures alone, because the letters have got other offsets. */
     ReplaySelection withAnyOffsets(int partitions) {
         Map<Integer, Long> any =
-                IntStream.range(0, partitions).boxed().collect(Collectors.toMap(each -> each, each -> Long.MAX_VALUE));
+                IntStream.range(0, partitions).boxed().collect(Collectors.toMap(each -> each, _ -> Long.MAX_VALUE));
         return new ReplaySelection(channel, filter, any, lastFailureMs, lastLetter);
     }
 

@@ -38,7 +38,7 @@ record ReplayStep(String lastKey, String lastLetter, boolean isSubmitted, List<R
         NavigableMap<String, List<DeadLetter>> byKey =
                 sorted.stream().collect(Collectors.groupingBy(ReplayStep::keyOf, TreeMap::new, Collectors.toList()));
         byKey.computeIfPresent(
-                lastKey, (key, letters) -> PageCursor.parse(lastLetter).remainderOf(letters));
+                lastKey, (_, letters) -> PageCursor.parse(lastLetter).remainderOf(letters));
         return byKey.tailMap(lastKey).values().stream().flatMap(List::stream).toList();
     }
 

@@ -49,7 +49,7 @@ final class ReplayStore {
         follower.catchUp(TopicScanner.READ_TIMEOUT, values::clear, record -> {
             String key = record.key() == null ? "" : Bytes.of(record.key()).utf8();
             if (key.startsWith(JOB) || key.startsWith(STEP)) {
-                values.compute(key, (any, before) -> record.value());
+                values.compute(key, (_, _) -> record.value());
             }
         });
         return values.entrySet().stream()

@@ -180,7 +180,7 @@ class ReplayJobsTest {
             Stream.of(jobs, second)
                     .map(each -> CompletableFuture.runAsync(
                                     () -> each.start(selection, false, "any", ""), task -> new Thread(task).start())
-                            .handle((done, refusal) -> true))
+                            .handle((_, _) -> true))
                     .toList()
                     .forEach(CompletableFuture::join);
             awaitPending(1);

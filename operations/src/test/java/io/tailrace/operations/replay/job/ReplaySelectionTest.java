@@ -26,7 +26,7 @@ class ReplaySelectionTest {
         for (int i = 0; i < 2_000; i++) {
             ReplaySelection selection = selection(DeadLetterFilter.ALL
                     .withTenant(Optional.of(text(random)))
-                    .withError(Optional.of(ERROR_ID).filter(any -> random.nextBoolean())));
+                    .withError(Optional.of(ERROR_ID).filter(_ -> random.nextBoolean())));
 
             assertThat(ReplaySelection.parse(selection.encode())).isEqualTo(selection);
         }

@@ -98,13 +98,13 @@ final class CaptureChecker {
     }
 
     private static BitSet bits(Map<Series, BitSet> bySeries, RowId row, RecordType type) {
-        return bySeries.computeIfAbsent(new Series(row.table(), type, row.writer()), series -> new BitSet());
+        return bySeries.computeIfAbsent(new Series(row.table(), type, row.writer()), _ -> new BitSet());
     }
 
     private static Optional<RowId> parse(String id) {
         try {
             return RowId.of(UUID.fromString(id));
-        } catch (IllegalArgumentException e) {
+        } catch (IllegalArgumentException _) {
             return Optional.empty();
         }
     }

@@ -23,7 +23,7 @@ public final class PartMain {
     private static void haltWithParent() {
         try {
             System.in.readAllBytes();
-        } catch (IOException e) {
+        } catch (IOException _) {
             // A broken pipe also means that the parent has ended.
         }
         Runtime.getRuntime().halt(1);

@@ -130,7 +130,7 @@ public final class ScriptedHandler implements CommandHandler {
                 if (tryRecordRun(separate, command, "unavailable", script.unavailable())) {
                     return Result.unavailable("proof", SNOOZE_DELAY);
                 }
-            } catch (SQLException e) {
+            } catch (SQLException _) {
                 return connectionUnavailable();
             }
         }
@@ -163,7 +163,7 @@ public final class ScriptedHandler implements CommandHandler {
     }
 
     private static boolean isRepaired(Connection connection) throws SQLException {
-        return !SqlRunner.list(connection, "SELECT FROM proof_mended", row -> true)
+        return !SqlRunner.list(connection, "SELECT FROM proof_mended", _ -> true)
                 .isEmpty();
     }
 
@@ -171,7 +171,7 @@ public final class ScriptedHandler implements CommandHandler {
         try (Connection separate = DriverManager.getConnection(jdbcUrl)) {
             insertEffect(separate, command, settings.name());
             return true;
-        } catch (SQLException e) {
+        } catch (SQLException _) {
             return false;
         }
     }

@@ -245,7 +245,7 @@ public final class SwarmMain {
                 SwarmTenants.isManaged());
         Wait.millis(script.workMs());
         boolean hasRecovered = row.name().equals(POLLING)
-                && !SqlRunner.list(row.connection(), WAS_PROBED.formatted(row.id(), script.downUntil()), any -> true)
+                && !SqlRunner.list(row.connection(), WAS_PROBED.formatted(row.id(), script.downUntil()), _ -> true)
                         .isEmpty();
         Result result =
                 hasRecovered ? Result.success() : follow(script, row.id(), row.attempt(), row.connection(), clock);
@@ -274,8 +274,7 @@ public final class SwarmMain {
             return Result.failure("as it was told");
         }
         String mended = "SELECT FROM proof_swarm_mended WHERE id = '%s'".formatted(id);
-        return script.rejects()
-                        && SqlRunner.list(connection, mended, any -> true).isEmpty()
+        return script.rejects() && SqlRunner.list(connection, mended, _ -> true).isEmpty()
                 ? Result.rejected("not yet")
                 : Result.success();
     }

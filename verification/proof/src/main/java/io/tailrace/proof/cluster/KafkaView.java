@@ -112,7 +112,7 @@ final class KafkaView implements AutoCloseable {
     private static boolean holds(BooleanSupplier question) {
         try {
             return question.getAsBoolean();
-        } catch (KafkaException e) {
+        } catch (KafkaException _) {
             return false;
         }
     }

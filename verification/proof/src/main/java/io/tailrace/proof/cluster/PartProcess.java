@@ -75,7 +75,7 @@ final class PartProcess {
             } finally {
                 http.disconnect();
             }
-        } catch (IOException e) {
+        } catch (IOException _) {
             return "";
         }
     }

@@ -45,7 +45,7 @@ record CommandTopicsSnapshot(
                 } else {
                     deadLetterIds.add(id);
                     revisions
-                            .computeIfAbsent(id, each -> new HashSet<>())
+                            .computeIfAbsent(id, _ -> new HashSet<>())
                             .add(headers.longValue(HeaderName.TURN).orElse(-1));
                 }
             });

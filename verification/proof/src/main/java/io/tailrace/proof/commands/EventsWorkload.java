@@ -73,7 +73,7 @@ final class EventsWorkload {
     /** Adds a writer to the pool, which needs no allowance. */
     static EventsWorkload start(Testbed testbed, WriterPool writers) throws SQLException {
         testbed.sql.execute(CREATE_TABLES);
-        writers.start(1, (number, random) -> EventsWorkload::topUp);
+        writers.start(1, (_, _) -> EventsWorkload::topUp);
         return new EventsWorkload(testbed);
     }
 
@@ -117,7 +117,7 @@ final class EventsWorkload {
         AtomicLong count = new AtomicLong();
         if (AdminCalls.await(testbed.admin.listTopics().names()).contains(newTopic())) {
             try (TopicScan scan = testbed.scan(List.of(newTopic()))) {
-                testbed.readToEnd(scan, record -> count.incrementAndGet());
+                testbed.readToEnd(scan, _ -> count.incrementAndGet());
             }
         }
         return count.get();

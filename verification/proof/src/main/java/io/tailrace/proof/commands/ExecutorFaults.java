@@ -152,7 +152,7 @@ final class ExecutorFaults {
         executors.forEach(executor -> ids.addAll(executor.reports(ScriptedHandler.SLOW_RUN)));
         ids.addAll(testbed.sql.texts("SELECT id FROM (SELECT id, sum(change) AS kept FROM proof_crash GROUP BY id) c,"
                 + " generate_series(1, kept)"));
-        return ids.stream().collect(Collectors.toMap(id -> id, id -> 1, Integer::sum));
+        return ids.stream().collect(Collectors.toMap(id -> id, _ -> 1, Integer::sum));
     }
 
     /** Each {@link LimitedHandlers#REPORT} so far. A killed executor's last ones may be missing. */
@@ -228,7 +228,7 @@ final class ExecutorFaults {
     private static boolean isBurstPending(Connection connection) throws SQLException {
         String pending = "SELECT 1 FROM %s AND starts_with(ordering_key, '%s') LIMIT 1"
                 .formatted(RowInserter.PENDING_COMMANDS, SHARING_PREFIX);
-        return !SqlRunner.list(connection, pending, row -> true).isEmpty();
+        return !SqlRunner.list(connection, pending, _ -> true).isEmpty();
     }
 
     /** The handler wakes up after its transaction has ended and the other executor has run its command. */

@@ -71,7 +71,7 @@ final class LimitsChecker {
         if (counted.stream().map(Run::name).distinct().count() < 2) {
             verdict.addGap("max-running was not tested with both transactional and external handlers.");
         }
-        judge(verdict, "Running", LimitedHandlers.MAX_RUNNING, running(counted, (one, other) -> true));
+        judge(verdict, "Running", LimitedHandlers.MAX_RUNNING, running(counted, (_, _) -> true));
         judge(
                 verdict,
                 "RunningPerTenant",

@@ -73,7 +73,7 @@ final class LimitsWorkload {
     /** Adds a writer to the pool, which needs no allowance. */
     static LimitsWorkload start(Testbed testbed, WriterPool writers) throws SQLException {
         testbed.sql.execute(CREATE_TABLES, insertSql(LimitedHandlers.QUICK, BACKLOG));
-        writers.start(1, (number, random) -> LimitsWorkload::topUp);
+        writers.start(1, (_, _) -> LimitsWorkload::topUp);
         return new LimitsWorkload(testbed);
     }
 

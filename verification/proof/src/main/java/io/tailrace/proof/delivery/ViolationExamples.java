@@ -17,7 +17,7 @@ public final class ViolationExamples {
     }
 
     public void add(String kind, String text) {
-        List<String> kept = byKind.computeIfAbsent(kind, any -> new ArrayList<>());
+        List<String> kept = byKind.computeIfAbsent(kind, _ -> new ArrayList<>());
         if (kept.size() < LIMIT) {
             kept.add(kind + ": " + text);
         }

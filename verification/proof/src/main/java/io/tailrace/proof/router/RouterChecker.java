@@ -55,7 +55,7 @@ final class RouterChecker {
     }
 
     private DeliveryFindings checkEvents(String name, Collection<String> replayed, Predicate<String> topicFilter) {
-        return checkEvents(name, replayed, any -> true, topicFilter);
+        return checkEvents(name, replayed, _ -> true, topicFilter);
     }
 
     private DeliveryFindings checkEvents(

@@ -133,7 +133,7 @@ final class RouterProofAdmin {
                         0, config.topics().partitions())
                 .mapToObj(
                         partition -> new TopicPartition(RouterChildSettings.topic(RouterChildSettings.SHOP), partition))
-                .collect(Collectors.toMap(Function.identity(), partition -> OffsetSpec.latest()));
+                .collect(Collectors.toMap(Function.identity(), _ -> OffsetSpec.latest()));
         Map<TopicPartition, Long> ends = new HashMap<>();
         await(admin.listOffsets(latest, new ListOffsetsOptions(isolation)).all())
                 .forEach((partition, end) -> ends.put(partition, end.offset()));

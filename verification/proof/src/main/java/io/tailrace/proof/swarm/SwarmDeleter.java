@@ -52,7 +52,7 @@ record SwarmDeleter(Connection connection, SwarmLedger ledger, Random random) {
         Wait.until(
                 PATIENCE,
                 10,
-                () -> SqlRunner.list(connection, effects, any -> true).size() > BACKLOG_ROWS / 3);
+                () -> SqlRunner.list(connection, effects, _ -> true).size() > BACKLOG_ROWS / 3);
         return delete("tenant_id = '%s'".formatted(tenant));
     }
 

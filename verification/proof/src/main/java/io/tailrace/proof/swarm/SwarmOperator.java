@@ -131,7 +131,7 @@ final class SwarmOperator implements AutoCloseable {
             case CANCEL_EVENT -> new SwarmEvents(connection, ledger, config.source()).cancel();
             case REQUEST_CANCEL -> requestCancel(id);
             case QUEUE -> queue(id);
-            case RUN_NOW -> change("SELECT tailrace.run_command_now('%s')", id, unchanged -> {});
+            case RUN_NOW -> change("SELECT tailrace.run_command_now('%s')", id, _ -> {});
             case RUN_EVENT_NOW -> new SwarmEvents(connection, ledger, config.source()).runNow();
             case RESCHEDULE ->
                 change("SELECT tailrace.reschedule_command('%s', now() + '2 s')", id, ledger::mayBeOvertaken);
@@ -180,7 +180,7 @@ final class SwarmOperator implements AutoCloseable {
     /** A backlog that does not run would only cost time. */
     private boolean deleteTenant() throws SQLException {
         return executors.stream().allMatch(executor -> executor.hasReported(Health.State.READY.name()))
-                && SqlRunner.list(connection, "SELECT FROM tailrace.pause WHERE kind = 'paused'", any -> true)
+                && SqlRunner.list(connection, "SELECT FROM tailrace.pause WHERE kind = 'paused'", _ -> true)
                         .isEmpty()
                 && deleter.deleteTenant();
     }
@@ -242,7 +242,7 @@ final class SwarmOperator implements AutoCloseable {
         Duration patience = Duration.ofSeconds(random.nextBoolean() ? 0 : 5);
         try {
             Eraser.Request request = new Eraser.Request(target, Set.of(), false, patience, request());
-            Eraser eraser = new Eraser(config, request, Clock.systemUTC(), line -> {});
+            Eraser eraser = new Eraser(config, request, Clock.systemUTC(), _ -> {});
             ledger.erased(ids, eraser.run().outcome() == ErasureReport.Outcome.ERASED);
             return true;
         } catch (StartRefused refused) {
@@ -374,7 +374,7 @@ final class SwarmOperator implements AutoCloseable {
             for (Replay.LetterResult result :
                     deadLetters.replay(channel, filter, request()).rows()) {
                 String id = result.letter().rowId();
-                if (!SqlRunner.list(connection, OF_OTHER_TENANT.formatted(id, tenant), any -> true)
+                if (!SqlRunner.list(connection, OF_OTHER_TENANT.formatted(id, tenant), _ -> true)
                         .isEmpty()) {
                     throw new ProofAbortedException(
                             "The replay of %s has selected row %s, which is not that tenant's.".formatted(tenant, id));

@@ -107,7 +107,7 @@ abstract class AbstractProofVerb extends Verb.WithOutput {
     private static boolean isCancelled(GracefulShutdown shutdown) {
         try {
             return shutdown.isRequestedWithin(Duration.ZERO);
-        } catch (InterruptedException e) {
+        } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
             return true;
         }

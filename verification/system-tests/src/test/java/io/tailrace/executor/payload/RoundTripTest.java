@@ -46,7 +46,7 @@ class RoundTripTest {
         sparse = jackson == 2
                 ? new Jackson2Codec(new ObjectMapper().setDefaultPropertyInclusion(NO_DEFAULTS))
                 : new Jackson3Codec(JsonMapper.builder()
-                        .changeDefaultPropertyInclusion(any -> NO_DEFAULTS)
+                        .changeDefaultPropertyInclusion(_ -> NO_DEFAULTS)
                         .build());
     }
 
@@ -259,7 +259,7 @@ class RoundTripTest {
     }
 
     private Handlers handlersOf(Class<?> type) {
-        var handler = CommandHandler.of(RowType.ofCommand(type).name(), type, (payload, command) -> Result.success());
+        var handler = CommandHandler.of(RowType.ofCommand(type).name(), type, (_, _) -> Result.success());
         return Handlers.builder().add(handler).payloadCodec(codec).build();
     }
 

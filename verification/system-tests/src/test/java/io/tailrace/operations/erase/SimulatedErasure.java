@@ -24,7 +24,7 @@ public final class SimulatedErasure {
 
     public static SimulatedErasure ofCommands(Connection connection, String key) throws SQLException {
         CommandRows rows = new CommandRows(TableNames.DEFAULT, new ErasureTarget(Optional.empty(), Optional.of(key)));
-        List<Row> found = rows.find(connection, any -> true, silent());
+        List<Row> found = rows.find(connection, _ -> true, silent());
         return new SimulatedErasure(connection, new ChannelErasure(rows, found, silent()));
     }
 
@@ -39,7 +39,7 @@ public final class SimulatedErasure {
     }
 
     private static Progress silent() {
-        return new Progress(line -> {}, Duration.ofDays(1));
+        return new Progress(_ -> {}, Duration.ofDays(1));
     }
 
     public void eraseLive() throws SQLException {

@@ -20,7 +20,7 @@ public final class SimulatedRename {
     }
 
     private static void rename(Connection connection, String from, String to) throws SQLException {
-        new SubscriptionRows(connection, TableNames.DEFAULT, from).handOverTo(to, rows -> {});
+        new SubscriptionRows(connection, TableNames.DEFAULT, from).handOverTo(to, _ -> {});
         Sql.run(connection, "DELETE FROM tailrace.delivery WHERE subscription = ?", from);
     }
 }

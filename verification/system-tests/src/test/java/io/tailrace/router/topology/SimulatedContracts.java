@@ -100,7 +100,7 @@ public final class SimulatedContracts implements Registry, SchemaStore {
 
     /** Returns the check of a router that has just started. Its background work happens at each lookup. */
     ContractCheck newCheck(RouterMetrics metrics, InstantSource clock) {
-        var source = new SchemaIds.Source(this, URI.create("http://nowhere"), (topic, contract) -> topic, this);
+        var source = new SchemaIds.Source(this, URI.create("http://nowhere"), (topic, _) -> topic, this);
         SchemaIds ids = new SchemaIds(source, metrics, clock, () -> {});
         return new ContractCheck(contracts, ENCODED::contains, (topic, contract) -> {
             do {

@@ -340,7 +340,7 @@ public final class SimulatedRouter implements AutoCloseable {
     private void closeQuietly() {
         try {
             close();
-        } catch (RuntimeException ignored) {
+        } catch (RuntimeException _) {
             driver = null;
         }
     }
@@ -376,7 +376,7 @@ public final class SimulatedRouter implements AutoCloseable {
                 new RecordRedactor(RedactConfig.NONE.secrets(), topics, maxMessageBytes, false),
                 new DeadLetterFormat(maxMessageBytes + TopicsConfig.OVERHEAD_BYTES, false));
         RouterContext routerContext =
-                new RouterContext(topics, subscriptions, decider, rules, METRICS, clock, any -> true);
+                new RouterContext(topics, subscriptions, decider, rules, METRICS, clock, _ -> true);
         return new TopologyTestDriver(RouterTopology.build(routerContext, stores), settings, Instant.ofEpochMilli(0));
     }
 

@@ -60,10 +60,10 @@ final class SimulatedStores implements Function<String, KeyValueBytesStoreSuppli
     }
 
     private void persist(Write write) {
-        NavigableMap<Bytes, byte[]> store = disk.computeIfAbsent(write.store(), name -> new TreeMap<>());
+        NavigableMap<Bytes, byte[]> store = disk.computeIfAbsent(write.store(), _ -> new TreeMap<>());
         write.value().ifPresentOrElse(value -> store.put(write.key(), value), () -> store.remove(write.key()));
         changelogs
-                .computeIfAbsent(write.store(), name -> new TreeMap<>())
+                .computeIfAbsent(write.store(), _ -> new TreeMap<>())
                 .put(write.key(), new ChangelogEntry(write.value(), clock.getAsLong()));
     }
 
@@ -94,7 +94,7 @@ final class SimulatedStores implements Function<String, KeyValueBytesStoreSuppli
         disk.clear();
         old.stores().forEach((name, store) -> disk.put(name, new TreeMap<>(store)));
         changelogs.forEach((name, log) -> log.forEach((key, last) -> {
-            NavigableMap<Bytes, byte[]> store = disk.computeIfAbsent(name, any -> new TreeMap<>());
+            NavigableMap<Bytes, byte[]> store = disk.computeIfAbsent(name, _ -> new TreeMap<>());
             if (last.value().isPresent()) {
                 store.put(key, last.value().get());
             } else if (last.timeMillis() > tombstoneCutoff) {
@@ -127,7 +127,7 @@ final class SimulatedStores implements Function<String, KeyValueBytesStoreSuppli
     @SuppressWarnings("unchecked")
     private KeyValueStore<Bytes, byte[]> withTracking(String name, KeyValueStore<Bytes, byte[]> store) {
         return (KeyValueStore<Bytes, byte[]>) Proxy.newProxyInstance(
-                getClass().getClassLoader(), new Class<?>[] {KeyValueStore.class}, (proxy, method, arguments) -> {
+                getClass().getClassLoader(), new Class<?>[] {KeyValueStore.class}, (_, method, arguments) -> {
                     Object result;
                     try {
                         result = method.invoke(store, arguments);

@@ -103,7 +103,7 @@ class MoveInTest {
             stack.reader()
                     .read(topic)
                     .forEach(record -> actual.computeIfAbsent(
-                                    Bytes.of(record.key()).utf8(), key -> new ArrayList<>())
+                                    Bytes.of(record.key()).utf8(), _ -> new ArrayList<>())
                             .add(Bytes.of(record.value()).utf8()));
             assertThat(actual).isEqualTo(expected);
         } finally {

@@ -53,7 +53,7 @@ class ReceivedDebeziumRecordsTest {
                     "kafka",
                     Map.of("bootstrap-servers", "localhost:9092"))),
             () -> new RoutesConfig(RoutesConfig.Default.NONE, List.of()),
-            (framed, label, from) -> Decoded.unreadable("no registry"));
+            (_, _, _) -> Decoded.unreadable("no registry"));
 
     @Test
     void everyChoiceOfConvertersGivesTheSameEvent() throws Exception {

@@ -69,11 +69,11 @@ final class RecordedChanges {
                 OLD_NAME,
                 "*",
                 Entry.class,
-                (entry, event) -> entry.n() == 1 ? Result.success() : Result.rejected("the books are closed"));
+                (entry, _) -> entry.n() == 1 ? Result.success() : Result.rejected("the books are closed"));
     }
 
     EventHandler handlerAfter() {
-        return EventHandler.of(NEW_NAME, "*", Entry.class, (entry, event) -> {
+        return EventHandler.of(NEW_NAME, "*", Entry.class, (entry, _) -> {
             handled.add(entry.n());
             return Result.success();
         });

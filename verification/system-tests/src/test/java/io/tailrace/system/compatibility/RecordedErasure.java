@@ -96,7 +96,7 @@ final class RecordedErasure {
     /** Needs the later events of {@link #assertKeysContinueWithoutErasedRows}, and no running executor. */
     void assertNewSubscriptionSkipsErasedEvents() {
         List<String> handled = new CopyOnWriteArrayList<>();
-        EventHandler archive = EventHandler.of("archive", "*", Object.class, (payload, event) -> {
+        EventHandler archive = EventHandler.of("archive", "*", Object.class, (_, event) -> {
             handled.add(event.name() + " " + event.orderingKey().orElse(""));
             return Result.success();
         });

@@ -309,7 +309,7 @@ class RecordedInstallationTest {
     /** Points the recorded position at the WAL and the publication of the test's database. All other fields stay as recorded. */
     static void movePosition(TestApplication app, String bootstrapServers) throws Exception {
         var last = TopicReader.on(bootstrapServers).read(ArchivedInstallation.NAME + ".positions").stream()
-                .reduce((before, after) -> after)
+                .reduce((_, after) -> after)
                 .orElseThrow();
         ObjectNode position = (ObjectNode) new ObjectMapper().readTree(last.value());
         position.put("systemId", app.queryString("SELECT system_identifier FROM pg_control_system()"))

@@ -53,7 +53,7 @@ final class RecordedSecrets {
 
     /** Handles the first event, rejects the wrong one, and lets its correction wait. */
     EventHandler handlerBefore() {
-        return EventHandler.of(SUBSCRIPTION, "*", Payment.class, (payment, event) -> switch (payment.n()) {
+        return EventHandler.of(SUBSCRIPTION, "*", Payment.class, (payment, _) -> switch (payment.n()) {
             case 1 -> Result.success();
             case WRONG -> Result.rejected("the number is negative");
             default -> Result.unavailable("bank", Duration.ofSeconds(1));
@@ -61,7 +61,7 @@ final class RecordedSecrets {
     }
 
     EventHandler handlerAfter() {
-        return EventHandler.of(SUBSCRIPTION, "*", Payment.class, (payment, event) -> {
+        return EventHandler.of(SUBSCRIPTION, "*", Payment.class, (payment, _) -> {
             handled.add(payment);
             return Result.success();
         });

@@ -108,8 +108,8 @@ class AlertDrillsTest {
     @Test
     void serverReadOnly() throws Exception {
         String alert = "TailraceDatabaseUnusable";
-        Fault fault = workload ->
-                database.execute("ALTER SYSTEM SET default_transaction_read_only = on", "SELECT pg_reload_conf()");
+        Fault fault =
+                _ -> database.execute("ALTER SYSTEM SET default_transaction_read_only = on", "SELECT pg_reload_conf()");
         drill("server read-only", alert, "sales", fault, findings -> {
             assertThat(findings).contains("executor waiting", "read-only", "f|on|configuration file");
             shell.follow(alert, "The server is read-only");
@@ -119,7 +119,7 @@ class AlertDrillsTest {
     @Test
     void databaseReadOnly() throws Exception {
         String alert = "TailraceDatabaseUnusable";
-        Fault fault = workload -> database.execute(
+        Fault fault = _ -> database.execute(
                 "ALTER DATABASE shop SET default_transaction_read_only = on",
                 "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE application_name LIKE 'tailrace%executor%'");
         drill("database read-only", alert, "sales", fault, findings -> {
@@ -132,7 +132,7 @@ class AlertDrillsTest {
     @Test
     void destinationMissing() throws Exception {
         String alert = "TailraceDestinationDown";
-        drill("destination missing", alert, "billing", workload -> {}, findings -> {
+        drill("destination missing", alert, "billing", _ -> {}, findings -> {
             assertThat(findings).contains("shop.events.billing is MISSING");
             shell.type(find("(kafka-topics.sh .*)", findings));
         });
@@ -141,7 +141,7 @@ class AlertDrillsTest {
     @Test
     void handlersFailing() throws Exception {
         String alert = "TailraceHandlersFailing";
-        Fault fault = workload -> database.execute("DELETE FROM app.switch WHERE name = 'bank'");
+        Fault fault = _ -> database.execute("DELETE FROM app.switch WHERE name = 'bank'");
         drill("handlers failing", alert, "sales", fault, findings -> {
             assertThat(findings).contains("switch bank is off");
             shell.follow(alert, "Pause the name");
@@ -154,7 +154,7 @@ class AlertDrillsTest {
 
     @Test
     void routerBehind() throws Exception {
-        Fault fault = workload -> installation
+        Fault fault = _ -> installation
                 .admin
                 .deleteTopics(List.of("shop.events.dlq"))
                 .all()
@@ -171,7 +171,7 @@ class AlertDrillsTest {
     @Test
     void engineWithoutProgress() throws Exception {
         String alert = "TailraceEngineStalled";
-        Fault fault = workload -> database.execute(
+        Fault fault = _ -> database.execute(
                 "SELECT pg_create_physical_replication_slot('standby', true)",
                 "ALTER SYSTEM SET synchronized_standby_slots = 'standby'",
                 "SELECT pg_reload_conf()");
@@ -187,7 +187,7 @@ class AlertDrillsTest {
         String alert = "TailraceSlotAtRisk";
         String retained = "SELECT max(pg_current_wal_lsn() - restart_lsn) FROM pg_replication_slots";
         try (Connection forgotten = database.connect()) {
-            Fault fault = workload -> {
+            Fault fault = _ -> {
                 forgotten.setAutoCommit(false);
                 SqlRunner.execute(forgotten, "SET application_name = 'forgotten'");
                 SqlRunner.execute(forgotten, "INSERT INTO app.switch VALUES ('forgotten')");
@@ -214,7 +214,7 @@ class AlertDrillsTest {
     void brokerDiskFull() throws Exception {
         String alert = "TailraceRoutingSuspended";
         installation.moveBrokerToSmallDisk();
-        Fault fault = workload -> {
+        Fault fault = _ -> {
             assertThatIOException()
                     .isThrownBy(() -> Files.write(installation.brokerData.resolve("ballast"), new byte[64 << 20]));
             assertThat(installation.broker.process().awaitExit(TIMEOUT)).isNotZero();

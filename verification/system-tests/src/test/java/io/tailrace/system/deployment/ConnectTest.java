@@ -58,7 +58,7 @@ class ConnectTest {
     private BackgroundWriters writers;
 
     @RegisterExtension
-    final TestExecutionExceptionHandler printWorkerLogs = (context, failure) -> {
+    final TestExecutionExceptionHandler printWorkerLogs = (_, failure) -> {
         cluster.output().forEach(System.out::println);
         throw failure;
     };

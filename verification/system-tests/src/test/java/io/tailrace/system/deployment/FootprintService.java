@@ -65,7 +65,7 @@ final class FootprintService implements AutoCloseable {
     Tailrace start(String process, Map<String, String> clientProperties, PartType... parts) {
         Handlers.Builder handlers = Handlers.builder().add(new EffectHandler());
         for (String name : SUBSCRIPTIONS) {
-            handlers.add(EventHandler.of(name, "sales.*", Object.class, (payload, event) -> {
+            handlers.add(EventHandler.of(name, "sales.*", Object.class, (_, event) -> {
                 SqlRunner.execute(event.connection(), "INSERT INTO app.effect (channel) VALUES (?)", name);
                 return Result.success();
             }));

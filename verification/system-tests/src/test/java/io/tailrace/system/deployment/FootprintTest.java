@@ -57,7 +57,7 @@ class FootprintTest {
         OperationsTopic operations = new OperationsTopic(service.config("first", Map.of()));
         operations.write(
                 "offsets/retired/",
-                IntStream.range(0, OLD_RECORDS).boxed().collect(Collectors.toMap(n -> "topic/" + n, n -> "0")));
+                IntStream.range(0, OLD_RECORDS).boxed().collect(Collectors.toMap(n -> "topic/" + n, _ -> "0")));
         otherThreads = Thread.getAllStackTraces().keySet();
 
         service.start("first", ENGINE_AND_ROUTER.properties(), PartType.ENGINE, PartType.ROUTER);

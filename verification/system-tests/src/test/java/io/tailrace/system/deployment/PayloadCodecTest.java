@@ -250,7 +250,7 @@ class PayloadCodecTest {
                 new URL[] {directory.toUri().toURL()}, getClass().getClassLoader())) {
             return Handlers.builder()
                     .addDiscovered(loader)
-                    .add(CommandHandler.of("charge", Charge.class, (charge, command) -> {
+                    .add(CommandHandler.of("charge", Charge.class, (charge, _) -> {
                         handled.add(charge);
                         return Result.success();
                     }))

@@ -121,7 +121,7 @@ final class PodProcess {
         connection.setReadTimeout(1000 * settings.required("timeoutSeconds").asInt());
         try {
             return connection.getResponseCode();
-        } catch (IOException e) {
+        } catch (IOException _) {
             return NO_ANSWER;
         } finally {
             connection.disconnect();
@@ -139,9 +139,9 @@ final class PodProcess {
     void terminate() {
         process.destroy();
         killed = process.onExit()
-                .thenApply(ended -> false)
+                .thenApply(_ -> false)
                 .orTimeout(workload.gracePeriod().toSeconds(), TimeUnit.SECONDS)
-                .exceptionally(timeout -> {
+                .exceptionally(_ -> {
                     process.destroyForcibly();
                     return true;
                 });

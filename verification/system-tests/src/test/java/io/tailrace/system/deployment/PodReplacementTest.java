@@ -61,7 +61,7 @@ class PodReplacementTest {
     private int failingCommands;
 
     @RegisterExtension
-    final TestExecutionExceptionHandler printPodLogs = (context, failure) -> {
+    final TestExecutionExceptionHandler printPodLogs = (_, failure) -> {
         for (PodProcess pod : started) {
             System.out.println(pod.name() + ":\n" + pod.log());
         }
@@ -110,7 +110,7 @@ class PodReplacementTest {
     @Test
     @Tag("long")
     void rollingUpdateOfSinglePodsDeliversEachRowOnceAndInOrder() throws Exception {
-        install(workload -> 1);
+        install(_ -> 1);
         replaceAllPodsUnderLoad();
     }
 

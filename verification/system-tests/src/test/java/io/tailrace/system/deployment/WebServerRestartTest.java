@@ -198,7 +198,7 @@ class WebServerRestartTest {
         pipeline.stack().execute("""
                 INSERT INTO tailrace.internal_command (id, command_name, ordering_key, max_attempts)
                 VALUES ('%1$s', '%2$s.%3$s', '%2$s-%4$s', 1)""".formatted(id, site, job, key));
-        jobsByKey.computeIfAbsent(site + "-" + key, any -> new ArrayList<>()).add(id);
+        jobsByKey.computeIfAbsent(site + "-" + key, _ -> new ArrayList<>()).add(id);
     }
 
     /** Keeps the server down until one of the jobs that it has refused has been refused again. */
@@ -245,7 +245,7 @@ class WebServerRestartTest {
                             .isTrue();
                 case "end" -> {
                     running.remove(note.key());
-                    ended.computeIfAbsent(note.key(), any -> new ArrayList<>()).add(note.id());
+                    ended.computeIfAbsent(note.key(), _ -> new ArrayList<>()).add(note.id());
                 }
                 case "killed" -> running.clear();
                 default -> {}

@@ -336,7 +336,7 @@ class ClusterMoveTest {
             pipeline.stop(PipelineStage.ROUTER);
             assertThat(pipeline.run(shop.useNewCluster() + " --dry-run", 3)).contains("also has a source");
             TailraceConfig next = old.with(pipeline.config().kafka());
-            assertThat(tryMove(next, old, step -> false)).isTrue();
+            assertThat(tryMove(next, old, _ -> false)).isTrue();
 
             insertCommands(apps, 2);
             pipeline.start(PipelineStage.ROUTER);
@@ -437,8 +437,8 @@ class ClusterMoveTest {
         };
         try {
             return new ClusterMove(next, old.kafka(), false, point.andThen(step::set))
-                    .run(records -> point.accept("a batch of: " + step.get()));
-        } catch (Interruption e) {
+                    .run(_ -> point.accept("a batch of: " + step.get()));
+        } catch (Interruption _) {
             return false;
         }
     }

@@ -285,7 +285,7 @@ class CopiesTest {
 
     private void startExecutor(TestPipeline pipeline) {
         pipeline.launch(
-                EXECUTOR, pipeline.newExecutor(Handlers.of(CommandHandler.of("work", String.class, (text, command) -> {
+                EXECUTOR, pipeline.newExecutor(Handlers.of(CommandHandler.of("work", String.class, (text, _) -> {
                     handled.add(text);
                     return Result.success();
                 }))));

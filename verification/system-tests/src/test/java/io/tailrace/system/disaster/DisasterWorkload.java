@@ -138,7 +138,7 @@ final class DisasterWorkload {
                 handlers.lastNumbers(LOAD_PREFIX).stream().min(Integer::compare).orElse(0);
         try {
             return stopping.await(loadNumber.get() - slowest < MAX_BACKLOG ? 20 : 500, TimeUnit.MILLISECONDS);
-        } catch (InterruptedException e) {
+        } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
             return true;
         }

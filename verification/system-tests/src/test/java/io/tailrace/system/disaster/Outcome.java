@@ -34,7 +34,7 @@ record Outcome(
         try {
             awaitUntil(
                     "all rows have arrived", () -> count(installation, contexts).isComplete());
-        } catch (ConditionTimeoutException e) {
+        } catch (ConditionTimeoutException _) {
             System.out.println("Timed out; pending commands: "
                     + installation.workload.rows("internal_command", "status = 'PENDING' LIMIT 10"));
         }

@@ -216,7 +216,7 @@ class RepairsAfterMoveTest {
 
     private static void requireOlderRowsJudged(MovingShop shop) {
         TailraceConfig config = shop.pipeline.config();
-        VerifyReport report = new Verifier(config, Clock.systemUTC(), line -> {})
+        VerifyReport report = new Verifier(config, Clock.systemUTC(), _ -> {})
                 .run(new VerifyRequest(
                         new TimeWindow(Instant.now(), Instant.MAX),
                         config.router().routes(),

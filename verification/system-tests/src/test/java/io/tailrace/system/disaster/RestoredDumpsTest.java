@@ -312,7 +312,7 @@ class RestoredDumpsTest {
 
     private void startExecutor(TestPipeline pipeline) {
         pipeline.launch(
-                EXECUTOR, pipeline.newExecutor(Handlers.of(CommandHandler.of("work", String.class, (text, command) -> {
+                EXECUTOR, pipeline.newExecutor(Handlers.of(CommandHandler.of("work", String.class, (text, _) -> {
                     handled.add(text);
                     return Result.success();
                 }))));

@@ -242,8 +242,7 @@ class ChangedNameTest {
 
     /** Its handler has no effect. */
     private static Handlers.Builder idle(String name, String pattern) {
-        return Handlers.builder()
-                .add(EventHandler.of(name, pattern, Object.class, (payload, event) -> Result.success()));
+        return Handlers.builder().add(EventHandler.of(name, pattern, Object.class, (_, _) -> Result.success()));
     }
 
     private CommandExecutor start(UnaryOperator<PipelineSettings> file, Handlers.Builder handlers) {

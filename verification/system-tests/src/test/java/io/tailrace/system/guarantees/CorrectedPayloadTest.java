@@ -207,12 +207,12 @@ class CorrectedPayloadTest {
     }
 
     private void startExecutor(String roster) {
-        Handlers.Builder handlers = Handlers.builder()
-                .add(CommandHandler.of("remind", Visit.class, (visit, command) -> handle(COMMANDS, visit)));
+        Handlers.Builder handlers =
+                Handlers.builder().add(CommandHandler.of("remind", Visit.class, (visit, _) -> handle(COMMANDS, visit)));
         for (String subscription : List.of(roster, BILLING)) {
             for (String name : List.of(BOOKED, "visits.paid")) {
-                handlers.add(EventHandler.of(
-                        subscription, name, Visit.class, (visit, event) -> handle(subscription, visit)));
+                handlers.add(
+                        EventHandler.of(subscription, name, Visit.class, (visit, _) -> handle(subscription, visit)));
             }
         }
         pipeline.launch(PipelineStage.EXECUTOR, pipeline.newExecutor(handlers.build()));
@@ -226,7 +226,7 @@ class CorrectedPayloadTest {
         if (visit.date().equals(FLAKY) && failed.add(channel)) {
             throw new IllegalStateException("the first run fails");
         }
-        handled.computeIfAbsent(channel, any -> new CopyOnWriteArrayList<>()).add(visit.date());
+        handled.computeIfAbsent(channel, _ -> new CopyOnWriteArrayList<>()).add(visit.date());
         return Result.success();
     }
 

@@ -68,7 +68,7 @@ class DeadLetterOrderTest {
         executor = pipeline.newExecutor(Handlers.builder()
                 .add(new EffectHandler())
                 .add(new BillingHandler())
-                .add(CommandHandler.of(CALLBACK, Anything.class, (payload, command) -> Result.success()))
+                .add(CommandHandler.of(CALLBACK, Anything.class, (_, _) -> Result.success()))
                 .build());
         executor.start();
         publish("plain.noted", "first", "{\"n\":1}");

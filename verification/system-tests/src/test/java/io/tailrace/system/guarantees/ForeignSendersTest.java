@@ -156,7 +156,7 @@ class ForeignSendersTest {
                 String sequence =
                         "%s-%d, key %s".formatted(record.topic(), record.partition(), TopicReader.text(record.key()));
                 sequences
-                        .computeIfAbsent(sequence, any -> new ArrayList<>())
+                        .computeIfAbsent(sequence, _ -> new ArrayList<>())
                         .add(Objects.requireNonNullElse(TopicReader.text(record.value()), TOMBSTONE));
             }
         }

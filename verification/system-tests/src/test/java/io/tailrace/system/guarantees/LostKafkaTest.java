@@ -97,7 +97,7 @@ class LostKafkaTest {
                                 "test",
                                 "all of Kafka is gone"),
                         Clock.systemUTC(),
-                        message -> {});
+                        _ -> {});
         pipeline.start(PipelineStage.EXECUTOR, PipelineStage.ROUTER, PipelineStage.ENGINE);
 
         try (Upkeep upkeep = new Upkeep(

@@ -82,7 +82,7 @@ class ParkedRowsTest {
                     .until(() -> app.queryLong(ROWS + "status = 'COMPLETED' AND attempts = 0") == 2L * 3 * KEYS);
             assertThat(runs)
                     .hasSize(2 * KEYS)
-                    .allSatisfy((key, numbers) -> assertThat(numbers).containsExactly(1, 2, 3));
+                    .allSatisfy((_, numbers) -> assertThat(numbers).containsExactly(1, 2, 3));
 
             pipeline.stop(PipelineStage.ENGINE);
             DataSource database = Sessions.of(pipeline.config().source(), SessionPurpose.WORKER)
@@ -94,7 +94,7 @@ class ParkedRowsTest {
     }
 
     private Result run(Integer number, RowContext row) throws InterruptedException {
-        runs.computeIfAbsent(row.name() + row.orderingKey().orElse(""), key -> new CopyOnWriteArrayList<>())
+        runs.computeIfAbsent(row.name() + row.orderingKey().orElse(""), _ -> new CopyOnWriteArrayList<>())
                 .add(number);
         released.await();
         return Result.success();

@@ -126,7 +126,7 @@ class ScrubbedEventsTest {
             List<String> names = subscription.equals(BILLING)
                     ? List.of("sales.placed", "sales.paused", "sales.billed", "sales.refused")
                     : List.of("sales.placed", "sales.paused");
-            names.forEach(name -> handlers.add(EventHandler.of(subscription, name, Object.class, (payload, event) -> {
+            names.forEach(name -> handlers.add(EventHandler.of(subscription, name, Object.class, (payload, _) -> {
                 if (name.equals("sales.refused")) {
                     return Result.rejected("refused");
                 }

@@ -56,8 +56,8 @@ final class SubscribedShop implements AutoCloseable {
                 settings.withoutRoutes().section("subscriptions." + BILLING, Map.of("events", List.of(patterns))));
         Handlers.Builder handlers = Handlers.builder();
         for (String pattern : patterns) {
-            handlers.add(EventHandler.of(
-                    BILLING, pattern, Object.class, (payload, event) -> new BillingHandler().handle(event)));
+            handlers.add(
+                    EventHandler.of(BILLING, pattern, Object.class, (_, event) -> new BillingHandler().handle(event)));
         }
         CommandExecutor executor = new CommandExecutor(config, handlers.build(), new SimpleMeterRegistry(), clock);
         executors.add(executor);

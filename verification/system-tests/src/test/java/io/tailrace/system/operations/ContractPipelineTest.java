@@ -336,7 +336,7 @@ class ContractPipelineTest {
         Contract contract = config.contracts().all().get(0);
         return await().atMost(TIMEOUT)
                 .ignoreException(RegistryUnavailableException.class)
-                .until(() -> client.publish(config.subject(shop.sales, contract), contract), id -> true);
+                .until(() -> client.publish(config.subject(shop.sales, contract), contract), _ -> true);
     }
 
     private static FastPath.Outcome dispatchFast(VerifiedPipeline shop, UUID id) {

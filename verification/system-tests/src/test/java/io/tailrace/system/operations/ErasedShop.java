@@ -75,7 +75,7 @@ final class ErasedShop implements AutoCloseable {
         ErasureTarget target = new ErasureTarget(Optional.of(tenant), Optional.empty());
         Replay.OperatorRequest by = new Replay.OperatorRequest(UUID.randomUUID().toString(), "test", dryRun);
         Eraser.Request request = new Eraser.Request(target, Set.of(), false, VerifiedPipeline.TIMEOUT, by);
-        ErasureReport report = new Eraser(pipeline.parts.config(), request, Clock.systemUTC(), line -> {}, 7).run();
+        ErasureReport report = new Eraser(pipeline.parts.config(), request, Clock.systemUTC(), _ -> {}, 7).run();
         return report.outcome().text() + " " + report.counts().text();
     }
 

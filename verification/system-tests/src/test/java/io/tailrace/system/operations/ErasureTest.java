@@ -186,7 +186,7 @@ class ErasureTest {
                 List.of("2030-01-10", "2030-01-16", "2030-02-07", "2030-01-16").iterator();
         return Pattern.compile("\\d{4}-\\d\\d-\\d\\d")
                 .matcher(ErasedShop.withoutProgress(shop.pipeline.parts.run(arguments)))
-                .replaceAll(any -> dates.next())
+                .replaceAll(_ -> dates.next())
                 .replace(shop.pipeline.stack.namespace(), "shop");
     }
 

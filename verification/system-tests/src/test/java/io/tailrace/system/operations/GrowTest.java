@@ -446,7 +446,7 @@ class GrowTest {
                                         .orElse(0)
                                 >= written);
         try (Admin admin = stack.admin()) {
-            StoppedParts parts = new StoppedParts(admin, Inventory.read(admin, config), message -> {});
+            StoppedParts parts = new StoppedParts(admin, Inventory.read(admin, config), _ -> {});
             await("routed").atMost(TIMEOUT).until(parts::unfinishedWork, List::isEmpty);
         }
     }
@@ -470,7 +470,7 @@ class GrowTest {
     private Map<String, List<Integer>> delivered() throws SQLException {
         Map<String, List<Integer>> numbers = new TreeMap<>();
         BiConsumer<String, String> add = (key, number) ->
-                numbers.computeIfAbsent(key, any -> new ArrayList<>()).add(Integer.valueOf(number));
+                numbers.computeIfAbsent(key, _ -> new ArrayList<>()).add(Integer.valueOf(number));
         new SqlRunner(stack.jdbcUrl())
                 .list(
                         "SELECT channel || ' ' || coalesce(key, ''), n FROM app.effect ORDER BY seq",
@@ -549,7 +549,7 @@ class GrowTest {
     }
 
     private String payload(String name, @Nullable String key, String behavior) {
-        int number = inserted.computeIfAbsent(name, any -> new TreeMap<>())
+        int number = inserted.computeIfAbsent(name, _ -> new TreeMap<>())
                 .merge(Objects.requireNonNullElse(key, ""), 1, Integer::sum);
         return "{\"n\":" + number + behavior + "}";
     }

@@ -58,10 +58,10 @@ class InboundAdviceTest {
         Logger logger = (Logger) LoggerFactory.getLogger("io.tailrace.executor.inbound");
         logger.addAppender(log);
         try (VerifiedPipeline pipeline = receiving(stack, topic)) {
-            send(pipeline, topic, n -> "snapshot", 1, 2);
+            send(pipeline, topic, _ -> "snapshot", 1, 2);
             awaitEffects(pipeline, topic, 1, 2);
             restartWithId(pipeline, find(ADVISED_ID, pipeline.parts.run("status")));
-            send(pipeline, topic, n -> "snapshot", 3, 4);
+            send(pipeline, topic, _ -> "snapshot", 3, 4);
             awaitEffects(pipeline, topic, 1, 2, 3, 4);
             assertThat(pipeline.parts.run("status")).doesNotContainPattern(ADVISED_ID);
 
@@ -79,7 +79,7 @@ class InboundAdviceTest {
                     .as("the records are still missing")
                     .contains("were dropped");
             pipeline.parts.run(find("tailrace (subscriptions seek .*)", status));
-            send(pipeline, topic, n -> "bulk", 9);
+            send(pipeline, topic, _ -> "bulk", 9);
             awaitEffects(pipeline, topic, 1, 2, 3, 4, 5, 8, 6, 7, 9);
             assertThat(pipeline.parts.run("status")).doesNotContainPattern(ADVISED_ID);
         } finally {
@@ -92,7 +92,7 @@ class InboundAdviceTest {
         String plain = stack.createTopic("plain", 1);
         String identified = stack.createTopic("identified", 1);
         try (VerifiedPipeline pipeline = receiving(stack, plain + "," + identified)) {
-            send(pipeline, plain, n -> "", 1, 2);
+            send(pipeline, plain, _ -> "", 1, 2);
             send(pipeline, identified, Integer::toString, 1, 2);
             awaitEffects(pipeline, plain, 1, 2);
             awaitEffects(pipeline, identified, 1, 2);
@@ -102,7 +102,7 @@ class InboundAdviceTest {
                     pipeline.admin.deleteTopics(List.of(plain, identified)).all());
             await().atMost(TIMEOUT)
                     .untilAsserted(() -> assertThat(stack.topics()).doesNotContain(plain, identified));
-            send(pipeline, stack.createTopic("plain", 1), n -> "", 1, 2, 3);
+            send(pipeline, stack.createTopic("plain", 1), _ -> "", 1, 2, 3);
             send(pipeline, stack.createTopic("identified", 1), Integer::toString, 1, 2, 3);
             pipeline.startExecutor();
             await().atMost(TIMEOUT)

@@ -108,7 +108,7 @@ class InboundBeginningTest {
                         .with("inbound.shop.topics", topic + "," + later))) {
             Handlers handlers = Handlers.builder()
                     .add(new BillingHandler())
-                    .add(EventHandler.of("archive", SOLD, Object.class, (any, event) -> Result.success()))
+                    .add(EventHandler.of("archive", SOLD, Object.class, (_, _) -> Result.success()))
                     .build();
             send(pipeline, topic, 0, OLD, 1, 2);
             pipeline.parts.start(PipelineStage.ROUTER, PipelineStage.ENGINE);

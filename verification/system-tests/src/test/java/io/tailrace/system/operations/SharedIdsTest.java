@@ -181,7 +181,7 @@ class SharedIdsTest {
     }
 
     private static VerifyReport reportWithoutMargin(VerifiedPipeline pipeline, Instant since) {
-        return new Verifier(pipeline.parts.config(), Clock.systemUTC(), line -> {})
+        return new Verifier(pipeline.parts.config(), Clock.systemUTC(), _ -> {})
                 .run(new VerifyRequest(
                         new TimeWindow(since, Instant.MAX),
                         pipeline.parts.config().router().routes(),

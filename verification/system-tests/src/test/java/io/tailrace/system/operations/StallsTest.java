@@ -47,7 +47,7 @@ class StallsTest {
             GRANT EXECUTE ON ALL FUNCTIONS IN SCHEMA tailrace TO %1$s""";
 
     private final SimpleMeterRegistry registry = new SimpleMeterRegistry();
-    private final SteeredHandlers handlers = new SteeredHandlers(EffectHandler.NAME, n -> false);
+    private final SteeredHandlers handlers = new SteeredHandlers(EffectHandler.NAME, _ -> false);
     private final Logger logger = (Logger) LoggerFactory.getLogger(StallWatch.class.getPackageName());
     private final ListAppender<ILoggingEvent> log = new ListAppender<>();
 

@@ -122,7 +122,7 @@ class StoppedKeysPipelineTest {
         assertThat(deadLetterIds(Topics.COMMANDS, dead)).containsExactly(text(dead.get(1)));
         assertThat(dispatchCounts(pipeline.topics().redelivery(Topics.COMMANDS), followers))
                 .as("each follower is dispatched exactly once")
-                .isEqualTo(followers.stream().collect(Collectors.toMap(UUID::toString, id -> 1L)));
+                .isEqualTo(followers.stream().collect(Collectors.toMap(UUID::toString, _ -> 1L)));
         assertThat(pipeline.deadLetters()
                         .skip(Topics.COMMANDS, DeadLetterFilter.ofRows(Set.of(text(dead.get(1)))), request())
                         .count(Outcome.NOT_HALTED))
@@ -171,7 +171,7 @@ class StoppedKeysPipelineTest {
         awaitEffects("events-discarded", 1, 3, 4);
         assertThat(deadLetterIds(billing, dead)).containsExactly(text(dead.get(1)));
         assertThat(dispatchCounts(pipeline.topics().redelivery(billing), followers))
-                .isEqualTo(followers.stream().collect(Collectors.toMap(UUID::toString, id -> 1L)));
+                .isEqualTo(followers.stream().collect(Collectors.toMap(UUID::toString, _ -> 1L)));
 
         pipeline.deadLetters().replay(billing, DeadLetterFilter.ofRows(Set.of(text(dead.get(1)))), request());
         awaitEffects("events-skipped", 1, 3, 4, 2);
@@ -279,7 +279,7 @@ class StoppedKeysPipelineTest {
     /** Waits until each key is stopped with two rows behind its dead letter. */
     private static void awaitStoppedKeys(String channel, List<UUID> dead) {
         Map<String, StoppedKey> expected =
-                dead.stream().collect(Collectors.toMap(UUID::toString, id -> new StoppedKey(2, true)));
+                dead.stream().collect(Collectors.toMap(UUID::toString, _ -> new StoppedKey(2, true)));
         await("the keys are stopped")
                 .atMost(TIMEOUT)
                 .pollInterval(Duration.ofMillis(200))

@@ -37,14 +37,14 @@ class StoryTest {
     void fromAKeyToTheDeadCommandAndItsReplay(String mode, Stack stack) throws SQLException {
         AtomicBoolean isMended = new AtomicBoolean();
         Handlers handlers = Handlers.builder()
-                .add(EventHandler.of("billing", "sales.order-placed", Order.class, (order, event) -> {
+                .add(EventHandler.of("billing", "sales.order-placed", Order.class, (_, event) -> {
                     event.commands()
                             .schedule(
                                     event.connection(),
                                     Command.of("mail.confirm").json("{\"n\": 1}"));
                     return Result.success();
                 }))
-                .add(CommandHandler.of("mail.confirm", Order.class, (order, command) -> {
+                .add(CommandHandler.of("mail.confirm", Order.class, (_, command) -> {
                     command.outbox()
                             .publish(
                                     command.connection(),

@@ -123,7 +123,7 @@ class TracingTest {
                 Connection connection = stack.connect()) {
             connection.setAutoCommit(false);
             Handlers handlers = Handlers.builder()
-                    .add(CommandHandler.of("ship", Integer.class, (order, command) -> {
+                    .add(CommandHandler.of("ship", Integer.class, (_, command) -> {
                         command.commands().schedule(command.connection(), Command.of("notify"));
                         return Result.success();
                     }))

@@ -111,7 +111,7 @@ final class VerifiedPipeline implements AutoCloseable {
     }
 
     VerifyReport reportWithoutScan(Instant since) {
-        return new Verifier(parts.config(), Clock.systemUTC(), line -> {})
+        return new Verifier(parts.config(), Clock.systemUTC(), _ -> {})
                 .run(new VerifyRequest(
                         new TimeWindow(since, Instant.MAX),
                         parts.config().router().routes(),
@@ -121,7 +121,7 @@ final class VerifiedPipeline implements AutoCloseable {
     }
 
     VerifyReport report(Instant since, Duration clockAhead, String... alsoTopics) {
-        return new Verifier(parts.config(), Clock.offset(Clock.systemUTC(), clockAhead), line -> {})
+        return new Verifier(parts.config(), Clock.offset(Clock.systemUTC(), clockAhead), _ -> {})
                 .run(new VerifyRequest(
                         new TimeWindow(since, Instant.MAX),
                         parts.config().router().routes(),

@@ -129,7 +129,7 @@ class VerifyBoundsTest {
                 public boolean sleep(Duration time) {
                     String stage = stages.stream()
                             .filter(line -> !line.startsWith(" "))
-                            .reduce("", (one, next) -> next);
+                            .reduce("", (_, next) -> next);
                     if (stage.equals("reading the topics") && !pausedIn.contains(stage)) {
                         assertThatCode(() -> stack.execute(insert, "DELETE FROM tailrace.internal_command"))
                                 .doesNotThrowAnyException();
@@ -168,7 +168,7 @@ class VerifyBoundsTest {
         try (VerifiedPipeline pipeline = new VerifiedPipeline(stack, settings -> settings)) {
             Instant since = Instant.now().minusSeconds(60);
             pipeline.app.insertEvents(VerifiedPipeline.SOLD, "order-1", 1, 30);
-            Verifier verifier = new Verifier(pipeline.parts.config(), Clock.systemUTC(), line -> {});
+            Verifier verifier = new Verifier(pipeline.parts.config(), Clock.systemUTC(), _ -> {});
 
             assertThat(verifier.shorten(since, 30)).isEqualTo(since);
             assertThat(verifier.shorten(since, 29)).isAfter(since.plusSeconds(59));

@@ -180,7 +180,7 @@ class VerifyCalmTest {
             pipeline.awaitClean(Topics.EVENTS, Map.of(DELIVERED, 2L));
             pipeline.deleteRecords(compacted);
 
-            VerifyReport report = new Verifier(pipeline.parts.config(), Clock.systemUTC(), line -> {})
+            VerifyReport report = new Verifier(pipeline.parts.config(), Clock.systemUTC(), _ -> {})
                     .run(new VerifyRequest(
                             TimeWindow.UNBOUNDED,
                             pipeline.parts.config().router().routes(),

@@ -109,7 +109,7 @@ class DocumentsTest {
 
                 List<Problem> problems = ConfigReader.read(
                                 tree, Map.of(), new PageEnvironment(Files.readString(document)))
-                        .match(config -> List.of(), found -> found);
+                        .match(_ -> List.of(), found -> found);
 
                 assertThat(problems).as("configuration in %s", document).isEmpty();
             }

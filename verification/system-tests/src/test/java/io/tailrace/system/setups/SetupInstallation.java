@@ -123,11 +123,7 @@ final class SetupInstallation implements AutoCloseable {
         TailraceConfig config = config(RightsPage.ROUTER);
         try (Admin admin = KafkaClients.admin(config.kafka());
                 TopicTrimmer trimmer = new TopicTrimmer(
-                        admin,
-                        TopicTrimmer.topicsToTrim(config),
-                        topic -> Set.of(),
-                        Duration.ZERO,
-                        Clock.systemUTC())) {
+                        admin, TopicTrimmer.topicsToTrim(config), _ -> Set.of(), Duration.ZERO, Clock.systemUTC())) {
             trimmer.trim();
         }
     }

@@ -251,7 +251,7 @@ final class ScenarioGenerator {
     }
 
     private <T> List<T> subset(List<T> all, int oneIn) {
-        return all.stream().filter(each -> random.nextInt(oneIn) == 0).toList();
+        return all.stream().filter(_ -> random.nextInt(oneIn) == 0).toList();
     }
 
     private <T> List<T> nonEmptySubset(List<T> all) {

@@ -143,7 +143,7 @@ final class SimulatedPipeline implements AutoCloseable {
         observer()
                 .drainWal()
                 .forEach(entry -> byTransaction
-                        .computeIfAbsent(entry.xid(), xid -> new ArrayList<>())
+                        .computeIfAbsent(entry.xid(), _ -> new ArrayList<>())
                         .add(SimulatedRawRecords.command(entry, now())));
         byTransaction.values().forEach(engine::commit);
         onCommit();

@@ -40,7 +40,7 @@ final class CliPage {
         descendants(root)
                 .forEach(verb -> options(verb)
                         .forEach(option -> verbsByOption
-                                .computeIfAbsent(row(option), absent -> new ArrayList<>())
+                                .computeIfAbsent(row(option), _ -> new ArrayList<>())
                                 .add(verb)));
     }
 
@@ -97,7 +97,7 @@ final class CliPage {
             if (first.equals(verb)) {
                 rows.add(row(option));
             } else {
-                shared.computeIfAbsent(first, absent -> new ArrayList<>()).add("`" + option.longestName() + "`");
+                shared.computeIfAbsent(first, _ -> new ArrayList<>()).add("`" + option.longestName() + "`");
             }
         });
         shared.forEach((first, names) ->
