@@ -144,8 +144,7 @@
     <awaitility.version>4.4.1</awaitility.version>
     <!-- Stays on 1.9, because 1.10 has different terms of use. -->
     <jqwik.version>1.9.3</jqwik.version>
-    <!-- Stays on 5, because jqwik 1.9 runs on the JUnit 5 platform. -->
-    <junit.version>5.14.5</junit.version>
+    <junit.version>6.1.3</junit.version>
     <standardwebhooks.version>1.3.0</standardwebhooks.version>
     <testcontainers.version>2.0.5</testcontainers.version>
 
@@ -600,7 +599,7 @@
       </dependency>
       <dependency>
         <groupId>com.tngtech.archunit</groupId>
-        <artifactId>archunit-junit5</artifactId>
+        <artifactId>archunit-junit6</artifactId>
         <version>${archunit.version}</version>
       </dependency>
       <dependency>

@@ -28,8 +28,6 @@ updates:
       - dependency-name: "io.zonky.test.postgres:embedded-postgres-binaries*"
         update-types: ["version-update:semver-major"]
       # The poms say why the following stay on their lines.
-      - dependency-name: "org.junit*"
-        update-types: ["version-update:semver-major"]
       - dependency-name: "net.jqwik:*"
         update-types: ["version-update:semver-major", "version-update:semver-minor"]
       - dependency-name: "org.apache.logging.log4j:*"
