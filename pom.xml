@@ -117,7 +117,9 @@
     <db-scheduler.version>16.7.1</db-scheduler.version>
 
     <!-- General libraries -->
+    <!-- Tailrace itself stays on Jackson 2, because Kafka, Debezium and Avro need it. Jackson 3 is for applications' mappers. -->
     <jackson.version>2.23.1</jackson.version>
+    <jackson3.version>3.3.1</jackson3.version>
     <jspecify.version>1.0.1</jspecify.version>
     <logback.version>1.6.10</logback.version>
     <micrometer.version>1.18.1</micrometer.version>

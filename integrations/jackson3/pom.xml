@@ -19,7 +19,6 @@
 
   <properties>
     <module.name>io.tailrace.jackson3</module.name>
-    <jackson3.version>3.3.1</jackson3.version>
   </properties>
 
   <dependencies>
