@@ -85,8 +85,8 @@
     <!-- Excluded test tags; see the profiles ci, long and containers. -->
     <test.excluded>ci,long</test.excluded>
     <test.excluded.containers>containers</test.excluded.containers>
-    <!-- Whether all tests tagged servers run. Otherwise `mvn verify` runs those also tagged smoke, and `mvn test` none. -->
-    <test.servers>false</test.servers>
+    <!-- The phase in which the build leaves out the tests tagged servers. The profiles that run them set it to none. -->
+    <test.without.servers>process-test-classes</test.without.servers>
     <!-- Surefire reads these two when it starts, so the profile without-servers can still change them. -->
     <excludedGroups>${test.excluded},${test.excluded.containers}</excludedGroups>
     <forkCount>${test.forks}</forkCount>
@@ -790,9 +790,19 @@
           <version>3.11.0</version>
         </plugin>
         <plugin>
+          <groupId>org.apache.maven.plugins</groupId>
+          <artifactId>maven-antrun-plugin</artifactId>
+          <version>3.2.0</version>
+        </plugin>
+        <plugin>
           <groupId>org.codehaus.mojo</groupId>
           <artifactId>build-helper-maven-plugin</artifactId>
           <version>3.9.1</version>
+        </plugin>
+        <plugin>
+          <groupId>org.codehaus.mojo</groupId>
+          <artifactId>properties-maven-plugin</artifactId>
+          <version>1.3.1</version>
         </plugin>
         <plugin>
           <groupId>com.diffplug.spotless</groupId>
@@ -960,44 +970,138 @@
             <executions>
               <execution>
                 <id>select-tests</id>
-                <phase>process-test-classes</phase>
+                <phase>${test.without.servers}</phase>
                 <goals>
-                  <goal>bsh-property</goal>
+                  <goal>regex-properties</goal>
                 </goals>
                 <configuration>
-                  <source><![CDATA[
-                    goals = session.getGoals();
-                    options = session.getUserProperties();
-                    endsWithTest = goals.lastIndexOf("test") == goals.size() - 1
-                        && Collections.disjoint(goals, Arrays.asList("package,verify,install,deploy".split(",")));
-                    selectsTests = options.containsKey("test") || options.containsKey("groups");
-                    if (!selectsTests && "${test.servers}".equals("false")) {
-                        servers = endsWithTest ? "servers" : "servers & !smoke";
-                        project.getProperties().setProperty("excludedGroups", "${test.excluded},${test.excluded.containers}," + servers);
-                        project.getProperties().setProperty("forkCount", endsWithTest ? "1" : "${test.forks.smoke}");
-                    }
-                  ]]></source>
+                  <regexPropertySettings>
+                    <!-- No profile can depend on the build's goals, so the value ends with their list, as in [clean, test].
+                         The expression removes that list, and also "& !smoke" unless the list has a later phase. -->
+                    <regexPropertySetting>
+                      <name>excludedGroups</name>
+                      <value>${excludedGroups},servers &amp; !smoke ${session.goals}</value>
+                      <regex>( &amp; !smoke(?!.*[\[ ](package|integration-test|verify|install|deploy)[,\]]))? \[.*</regex>
+                    </regexPropertySetting>
+                    <regexPropertySetting>
+                      <name>forkCount</name>
+                      <value>${forkCount}</value>
+                      <regex>.+</regex>
+                      <replacement>${test.forks.smoke}</replacement>
+                    </regexPropertySetting>
+                  </regexPropertySettings>
                 </configuration>
               </execution>
-              <!-- Each database and partition is many files, which a disk is slow to create, flush and delete.
-                   RocksDB unpacks its library into the temporary directory, so that must allow programs. -->
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+
+    <!-- -Dtest.servers, -Dtest=… and -Dgroups=…: the tests tagged servers are not left out -->
+    <profile>
+      <id>with-servers</id>
+      <activation>
+        <property>
+          <name>test.servers</name>
+          <value>true</value>
+        </property>
+      </activation>
+      <properties>
+        <test.without.servers>none</test.without.servers>
+      </properties>
+    </profile>
+    <profile>
+      <id>tests-by-name</id>
+      <activation>
+        <property>
+          <name>test</name>
+        </property>
+      </activation>
+      <properties>
+        <test.without.servers>none</test.without.servers>
+      </properties>
+    </profile>
+    <profile>
+      <id>tests-by-tag</id>
+      <activation>
+        <property>
+          <name>groups</name>
+        </property>
+      </activation>
+      <properties>
+        <test.without.servers>none</test.without.servers>
+      </properties>
+    </profile>
+
+    <!-- Sets test.tmpdir.option for Surefire. Each database and partition is many files, which a disk is slow to create,
+         flush and delete. RocksDB unpacks its library into the temporary directory, so that must allow programs. -->
+    <profile>
+      <id>temporary-directory</id>
+      <activation>
+        <property>
+          <name>!maven.test.skip</name>
+        </property>
+      </activation>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-antrun-plugin</artifactId>
+            <executions>
               <execution>
                 <id>choose-temporary-directory</id>
                 <phase>process-test-classes</phase>
                 <goals>
-                  <goal>bsh-property</goal>
+                  <goal>run</goal>
                 </goals>
                 <configuration>
-                  <source><![CDATA[
-                    memory = new File("/dev/shm");
-                    if (${test.in.memory} && memory.canWrite() && memory.getUsableSpace() > 6L * 1024 * 1024 * 1024) {
-                        probe = File.createTempFile("tailrace-", null, memory);
-                        if (probe.setExecutable(true) && probe.canExecute()) {
-                            project.getProperties().setProperty("test.tmpdir.option", "-Djava.io.tmpdir=" + memory);
-                        }
-                        probe.delete();
-                    }
-                  ]]></source>
+                  <target xmlns:if="ant:if">
+                    <condition property="memory.fits">
+                      <and>
+                        <istrue value="${test.in.memory}"/>
+                        <available file="/dev/shm" type="dir"/>
+                        <isfileselected file="/dev/shm">
+                          <writable/>
+                        </isfileselected>
+                        <hasfreespace partition="/dev/shm" needed="6G"/>
+                      </and>
+                    </condition>
+                    <sequential if:set="memory.fits">
+                      <tempfile property="memory.probe" destdir="/dev/shm" prefix="tailrace-" createfile="true"/>
+                      <setpermissions mode="700">
+                        <file file="${memory.probe}"/>
+                      </setpermissions>
+                      <condition property="memory.option" value="-Djava.io.tmpdir=/dev/shm">
+                        <isfileselected file="${memory.probe}">
+                          <executable/>
+                        </isfileselected>
+                      </condition>
+                      <delete file="${memory.probe}" quiet="true"/>
+                    </sequential>
+                    <!-- Ant keeps the first value of a property, so this is the default. -->
+                    <property name="memory.option" value=""/>
+                    <echo file="${project.build.directory}/tmpdir.properties" message="test.tmpdir.option=${memory.option}"/>
+                  </target>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <!-- Antrun could export the property itself, but would print a warning for each property of this pom. -->
+          <plugin>
+            <groupId>org.codehaus.mojo</groupId>
+            <artifactId>properties-maven-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>read-temporary-directory</id>
+                <phase>process-test-classes</phase>
+                <goals>
+                  <goal>read-project-properties</goal>
+                </goals>
+                <configuration>
+                  <files>
+                    <file>${project.build.directory}/tmpdir.properties</file>
+                  </files>
                 </configuration>
               </execution>
             </executions>
@@ -1032,6 +1136,7 @@
           spring/test/* spring/dev/TailracePipelineTest spring/kafka/PayloadReader spring/PayloadWriter spring/SpringTransactions
           spring/TailraceData* spring/TailraceLifecycle spring/TailraceTemplate spring/TenantHolder
         </supported.classes>
+        <supported.sources>${project.build.directory}/supported-sources</supported.sources>
       </properties>
       <build>
         <plugins>
@@ -1053,37 +1158,43 @@
           <!-- Javadoc shows only the supported classes. A library without any gets one page that says so, because
                Maven Central asks for a Javadoc jar. -->
           <plugin>
-            <groupId>org.codehaus.mojo</groupId>
-            <artifactId>build-helper-maven-plugin</artifactId>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-antrun-plugin</artifactId>
             <executions>
               <execution>
                 <id>select-supported-classes</id>
                 <phase>prepare-package</phase>
                 <goals>
-                  <goal>bsh-property</goal>
+                  <goal>run</goal>
                 </goals>
                 <configuration>
-                  <source><![CDATA[
-                    sources = new File(project.getBuild().getSourceDirectory());
-                    patterns = project.getProperties().getProperty("supported.classes").trim().replaceAll("(\\S+)\\s*", "io/tailrace/$1.java,");
-                    supported = new TreeSet();
-                    if (sources.exists()) {
-                        for (path : org.codehaus.plexus.util.FileUtils.getFileNames(sources, patterns, "**/SeparateTransactions.java,**/ContractsConfig.java,**/InboundConfig.java", false)) {
-                            supported.add(path);
-                            supported.add(path.replaceFirst("[\\w-]+[.]java", "package-info.java"));
-                        }
-                    }
-                    project.getProperties().setProperty("supported.sources", supported.isEmpty() ? "none" : supported.toString().replaceAll("[\\[\\] ]", ""));
-
-                    pages = new File(project.getBuild().getDirectory(), "reports/apidocs");
-                    org.codehaus.plexus.util.FileUtils.deleteDirectory(pages);
-                    new File(project.getBuild().getDirectory(), "maven-javadoc-plugin-stale-data.txt").delete();
-                    if (supported.isEmpty()) {
-                        pages.mkdirs();
-                        org.codehaus.plexus.util.FileUtils.fileWrite(new File(pages, "index.html"), "UTF-8",
-                            "<!DOCTYPE html><title>" + project.getArtifactId() + "</title><p>All classes of this library are internal.\n");
-                    }
-                  ]]></source>
+                  <target xmlns:unless="ant:unless">
+                    <delete dir="${supported.sources}" quiet="true"/>
+                    <delete dir="${project.build.directory}/reports/apidocs" quiet="true"/>
+                    <delete file="${project.build.directory}/maven-javadoc-plugin-stale-data.txt" quiet="true"/>
+                    <mkdir dir="${supported.sources}"/>
+                    <loadresource property="patterns">
+                      <propertyresource name="supported.classes"/>
+                      <filterchain>
+                        <replaceregex pattern="(\S+)\s*" replace="io/tailrace/\1.java," flags="g"/>
+                        <striplinebreaks/>
+                      </filterchain>
+                    </loadresource>
+                    <copy todir="${supported.sources}">
+                      <fileset dir="${project.build.sourceDirectory}" erroronmissingdir="false" includes="${patterns}"
+                               excludes="**/SeparateTransactions.java **/ContractsConfig.java **/InboundConfig.java"/>
+                    </copy>
+                    <!-- Adds the description of each package that has a supported class. -->
+                    <pathconvert property="descriptions" pathsep="," dirsep="/" setonempty="false">
+                      <fileset dir="${supported.sources}"/>
+                      <regexpmapper from=".*/(io/tailrace/.*)/" to="\1/package-info.java" handledirsep="true"/>
+                    </pathconvert>
+                    <copy todir="${supported.sources}">
+                      <fileset dir="${project.build.sourceDirectory}" erroronmissingdir="false" includes="${descriptions}"/>
+                    </copy>
+                    <echo unless:set="descriptions" file="${project.build.directory}/reports/apidocs/index.html"
+                          message="&lt;!DOCTYPE html>&lt;title>${project.artifactId}&lt;/title>&lt;p>All classes of this library are internal."/>
+                  </target>
                 </configuration>
               </execution>
             </executions>
@@ -1094,7 +1205,7 @@
             <version>3.12.0</version>
             <configuration>
               <skip>${publish.skip}</skip>
-              <sourceFileIncludes>${supported.sources}</sourceFileIncludes>
+              <sourcepath>${supported.sources}</sourcepath>
               <!-- The other classes come from the jar, because Javadoc can crash on a type that is nested in
                    a record whose source it reads but does not show. -->
               <additionalOptions>-sourcepath none</additionalOptions>
@@ -1138,7 +1249,7 @@
       <id>ci</id>
       <properties>
         <test.excluded>long</test.excluded>
-        <test.servers>true</test.servers>
+        <test.without.servers>none</test.without.servers>
       </properties>
     </profile>
 
@@ -1245,7 +1356,7 @@
         <test.long>true</test.long>
         <test.in.memory>false</test.in.memory>
         <test.excluded>none</test.excluded>
-        <test.servers>true</test.servers>
+        <test.without.servers>none</test.without.servers>
       </properties>
     </profile>
 
@@ -1254,7 +1365,7 @@
       <id>containers</id>
       <properties>
         <test.excluded.containers>none</test.excluded.containers>
-        <test.servers>true</test.servers>
+        <test.without.servers>none</test.without.servers>
       </properties>
       <build>
         <plugins>
@@ -1280,7 +1391,7 @@
         <!-- The test prints the table of results. -->
         <test.output.to.file>false</test.output.to.file>
         <test.excluded>none</test.excluded>
-        <test.servers>true</test.servers>
+        <test.without.servers>none</test.without.servers>
         <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
       </properties>
     </profile>

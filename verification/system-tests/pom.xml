@@ -218,23 +218,29 @@
       </plugin>
       <!-- This module ends the build, so it says what the build has not checked. -->
       <plugin>
-        <groupId>org.codehaus.mojo</groupId>
-        <artifactId>build-helper-maven-plugin</artifactId>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-antrun-plugin</artifactId>
         <executions>
           <execution>
             <id>name-next-tier</id>
             <phase>verify</phase>
             <goals>
-              <goal>bsh-property</goal>
+              <goal>run</goal>
             </goals>
             <configuration>
-              <source><![CDATA[
-                if (project.getProperties().getProperty("excludedGroups").contains("smoke")) {
-                    log.info("Of the tests with servers, this build selects only those tagged smoke.");
-                    log.info("Left to .ci/run: " + ("${lint.checks}".contains("DisableAll") ? "Error Prone, " : "")
-                        + "the tests tagged servers or ci, the short proofs, the demo, the image and Compose.");
-                }
-              ]]></source>
+              <skip>${maven.test.skip}</skip>
+              <target xmlns:unless="ant:unless">
+                <condition property="all.servers">
+                  <equals arg1="${test.without.servers}" arg2="none"/>
+                </condition>
+                <condition property="linters.left" value="Error Prone, " else="">
+                  <contains string="${lint.checks}" substring="DisableAll"/>
+                </condition>
+                <sequential unless:set="all.servers">
+                  <echo level="info">Of the tests with servers, this build selects only those tagged smoke.</echo>
+                  <echo level="info">Left to .ci/run: ${linters.left}the tests tagged servers or ci, the short proofs, the demo, the image and Compose.</echo>
+                </sequential>
+              </target>
             </configuration>
           </execution>
         </executions>
