@@ -38,7 +38,6 @@
     <module>integrations/spring/boot</module>
     <module>integrations/spring/modulith</module>
     <module>integrations/spring/dev</module>
-    <module>integrations/spring/boot3</module>
     <module>integrations/spring/starter</module>
     <module>integrations/spring/starter-executor</module>
     <module>integrations/spring/starter-test</module>

@@ -7,7 +7,6 @@ updates:
     directories: [/, "/examples/*"]
     # These name older versions on purpose, and Dependabot would give a library the same version in every pom.
     exclude-paths:
-      - integrations/spring/boot3
       - verification/benchmarks
       - verification/system-tests
     schedule:

@@ -92,11 +92,6 @@
       </dependency>
       <dependency>
         <groupId>io.tailrace</groupId>
-        <artifactId>tailrace-spring-boot3</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.tailrace</groupId>
         <artifactId>tailrace-spring-boot-dev</artifactId>
         <version>${project.version}</version>
       </dependency>

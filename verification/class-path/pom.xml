@@ -75,7 +75,7 @@
         </dependency>
       </dependencies>
     </profile>
-    <!-- The application with Spring Modulith, which needs Boot 4. -->
+    <!-- The application with Spring Modulith, whose 2.1 is built for Boot 4.1 and newer. -->
     <profile>
       <id>modulith</id>
       <dependencies>

@@ -132,11 +132,6 @@
     </dependency>
     <dependency>
       <groupId>io.tailrace</groupId>
-      <artifactId>tailrace-spring-boot3</artifactId>
-      <version>${project.version}</version>
-    </dependency>
-    <dependency>
-      <groupId>io.tailrace</groupId>
       <artifactId>tailrace-spring-boot-starter-test</artifactId>
       <version>${project.version}</version>
     </dependency>

@@ -31,11 +31,6 @@
     </dependency>
     <dependency>
       <groupId>io.tailrace</groupId>
-      <artifactId>tailrace-spring-boot3</artifactId>
-      <version>${project.version}</version>
-    </dependency>
-    <dependency>
-      <groupId>io.tailrace</groupId>
       <artifactId>tailrace-jackson3</artifactId>
       <exclusions>
         <!-- The codec is used only if the application has Jackson 3. -->

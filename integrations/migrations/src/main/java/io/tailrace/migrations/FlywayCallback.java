@@ -10,7 +10,7 @@ import org.flywaydb.core.api.callback.Event;
  * Installs or upgrades Tailrace's schema at each {@code flyway migrate}, before the application's migrations. It reads
  * the placeholders {@code tailrace_*}. Stateless.
  *
- * <p>In Spring Boot, set {@code tailrace.migrate} instead. With the Flyway of Boot 3.5, this class cannot be a bean.
+ * <p>In Spring Boot, set {@code tailrace.migrate} instead.
  */
 public final class FlywayCallback implements Callback {
 

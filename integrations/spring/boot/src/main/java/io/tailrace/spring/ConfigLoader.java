@@ -39,7 +39,7 @@ final class ConfigLoader {
     private static final System.Logger LOG = System.getLogger(ConfigLoader.class.getName());
     private static final List<String> STOP_TIMEOUT = List.of("executor", "stop-timeout");
     private static final String SHUTDOWN_PROPERTY = "spring.lifecycle.timeout-per-shutdown-phase";
-    private static final String CONNECTION_CUSTOMIZERS = "io\\.tailrace\\..*TailraceBoot\\dAutoConfiguration.*";
+    private static final String CONNECTION_CUSTOMIZERS = TailraceAdaptersAutoConfiguration.class.getName();
     private static final Duration LONGEST_STOP = Duration.ofMinutes(5);
     private static final Duration SPRINGS_SHUTDOWN_PHASE = Duration.ofSeconds(30);
 
@@ -59,7 +59,7 @@ final class ConfigLoader {
             List<Layer> layers = new ArrayList<>();
             layers.add(new Layer(settings::applyTo, key -> new Origin(Origin.Kind.SPRING, settings.placeOf(key))));
             for (ConfigCustomizer customizer : customizers) {
-                boolean isConnection = customizer.getClass().getName().matches(CONNECTION_CUSTOMIZERS);
+                boolean isConnection = customizer.getClass().getName().startsWith(CONNECTION_CUSTOMIZERS);
                 layers.add(new Layer(
                         root -> customize(root, customizer),
                         isConnection

@@ -39,7 +39,7 @@ public final class DatabaseChoice {
     }
 
     /** Returns the chosen data source if it is the primary one, which Boot's connection details describe. */
-    public static Optional<DataSource> ifPrimary(ListableBeanFactory beans) {
+    static Optional<DataSource> ifPrimary(ListableBeanFactory beans) {
         return Optional.ofNullable(beans.getBeanProvider(DataSource.class).getIfUnique())
                 .filter(dataSource(beans)::equals);
     }

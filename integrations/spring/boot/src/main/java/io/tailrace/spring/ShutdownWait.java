@@ -11,7 +11,7 @@ import org.springframework.context.event.ContextClosedEvent;
  * the two waits overlap, and together fit into the time that a platform gives a process. Thread-safe.
  */
 final class ShutdownWait implements SmartLifecycle, ApplicationListener<ContextClosedEvent> {
-    /** Boot's constant is in different packages in Boot 3 and 4. */
+    /** Boot's constant is in its module for web servers, which an application may lack. */
     private static final int GRACEFUL_SHUTDOWN_PHASE = DEFAULT_PHASE - 1024;
 
     private final ApplicationContext context;

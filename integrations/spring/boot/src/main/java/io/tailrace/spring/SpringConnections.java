@@ -16,12 +16,11 @@ import org.springframework.boot.context.properties.bind.Binder;
 
 /**
  * Copies the PostgreSQL and Kafka addresses and credentials that Spring Boot knows into Tailrace's configuration.
- * Public for the Boot 3 module only.
  *
  * <p>Details from Spring's properties apply if the file has no address. Any other details, such as a service connection,
  * replace the file's address and credentials, so that a test never reaches the servers of a production file.
  */
-public final class SpringConnections {
+final class SpringConnections {
     private static final Map<String, String> ADDRESS_KEYS =
             Map.of("PGHOST", "host", "PGPORT", "port", "PGDBNAME", "database");
     private static final Set<String> LOGIN_KEYS =
@@ -31,7 +30,7 @@ public final class SpringConnections {
     private SpringConnections() {}
 
     /** Fills the section {@code source}. */
-    public static void addJdbc(
+    static void addJdbc(
             Map<String, Object> root,
             ConnectionDetails details,
             String url,
@@ -131,7 +130,7 @@ public final class SpringConnections {
     }
 
     /** Fills the section {@code kafka}. The other clients are the consumer and the producer. */
-    public static void addKafka(
+    static void addKafka(
             Map<String, Object> root,
             ConnectionDetails details,
             SpringKafkaClient admin,

@@ -13,8 +13,8 @@ import org.springframework.boot.context.properties.bind.Bindable;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.ssl.SslBundle;
 
-/** The connection that Boot gives to one kind of Kafka client. Public for the Boot 3 module only. Immutable. */
-public final class SpringKafkaClient {
+/** The connection that Boot gives to one kind of Kafka client. Immutable. */
+final class SpringKafkaClient {
     static final String SECURITY = "(ssl|sasl|security)\\..*";
 
     private static final String PROTOCOL = "security.protocol";
@@ -25,7 +25,7 @@ public final class SpringKafkaClient {
     private final Map<String, String> security = new HashMap<>();
 
     /** Of the properties, only the security settings are used. */
-    public SpringKafkaClient(
+    SpringKafkaClient(
             List<String> servers, @Nullable String protocol, @Nullable SslBundle bundle, Map<String, ?> properties) {
         this.servers = List.copyOf(servers);
         this.bundle = bundle;

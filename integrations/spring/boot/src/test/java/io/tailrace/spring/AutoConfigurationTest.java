@@ -43,7 +43,7 @@ class AutoConfigurationTest {
                     TailraceAutoConfiguration.class,
                     TailraceHandlersAutoConfiguration.class,
                     TailraceRuntimeAutoConfiguration.class,
-                    TailraceBoot4AutoConfiguration.class));
+                    TailraceAdaptersAutoConfiguration.class));
     static final ApplicationContextRunner OFFLINE = BOOT.withPropertyValues(
             "spring.datasource.url=jdbc:postgresql://db.invalid/shop",
             "spring.datasource.username=shop",

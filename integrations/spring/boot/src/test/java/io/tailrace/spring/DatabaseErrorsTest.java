@@ -43,7 +43,7 @@ class DatabaseErrorsTest {
         TailraceAutoConfiguration.class,
         TailraceHandlersAutoConfiguration.class,
         TailraceRuntimeAutoConfiguration.class,
-        TailraceBoot4AutoConfiguration.class
+        TailraceAdaptersAutoConfiguration.class
     })
     static class Vault {
         private static final String INSERT = "INSERT INTO vault (token) VALUES (?)";

@@ -50,10 +50,7 @@ import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionTemplate;
 
-/**
- * A row is released only if nothing waits for its commit. The module for Boot 3 compiles and runs this file too, with
- * Spring 6 and Hibernate 6.
- */
+/** A row is released only if nothing waits for its commit. */
 @RealParts
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class RowReleaseTest {

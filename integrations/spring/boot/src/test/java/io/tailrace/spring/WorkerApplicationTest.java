@@ -52,7 +52,7 @@ class WorkerApplicationTest {
         TailraceAutoConfiguration.class,
         TailraceHandlersAutoConfiguration.class,
         TailraceRuntimeAutoConfiguration.class,
-        TailraceBoot4AutoConfiguration.class
+        TailraceAdaptersAutoConfiguration.class
     })
     static class Worker {
         final CompletableFuture<Integer> networkTimeout = new CompletableFuture<>();

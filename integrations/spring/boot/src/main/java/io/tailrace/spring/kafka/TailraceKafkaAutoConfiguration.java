@@ -19,8 +19,7 @@ import org.springframework.util.ReflectionUtils;
 @AutoConfiguration(
         afterName = {
             "org.springframework.boot.jackson.autoconfigure.JacksonAutoConfiguration",
-            "org.springframework.boot.jackson2.autoconfigure.Jackson2AutoConfiguration",
-            "org.springframework.boot.autoconfigure.jackson.JacksonAutoConfiguration"
+            "org.springframework.boot.jackson2.autoconfigure.Jackson2AutoConfiguration"
         })
 @ConditionalOnClass(KafkaListenerContainerFactory.class)
 @ConditionalOnProperty(name = "tailrace.enabled", matchIfMissing = true)

@@ -27,9 +27,7 @@ record OwnServers(Environment environment, ConfigurableListableBeanFactory beans
     private static final List<String> PROTOCOLS = kafkaKeys("security.protocol", "properties.security.protocol");
     private static final List<String> CONNECTION_DETAILS = List.of(
             "org.springframework.boot.jdbc.autoconfigure.JdbcConnectionDetails",
-            "org.springframework.boot.autoconfigure.jdbc.JdbcConnectionDetails",
-            "org.springframework.boot.kafka.autoconfigure.KafkaConnectionDetails",
-            "org.springframework.boot.autoconfigure.kafka.KafkaConnectionDetails");
+            "org.springframework.boot.kafka.autoconfigure.KafkaConnectionDetails");
 
     /** Names a property with a server's address. */
     Optional<String> property() {

@@ -10,14 +10,14 @@ import org.springframework.util.ClassUtils;
 final class Containers {
     private Containers() {}
 
-    /** Returns the bean's name. Boot 4 has moved these types, so both packages of the technology are tried. */
+    /** Returns the bean's name. The type is looked up by name, because Boot's module for the technology may be absent. */
     static Optional<String> detailsBean(ConfigurableListableBeanFactory beans, String technology, String simpleName) {
         ClassLoader loader = beans.getBeanClassLoader();
-        return Stream.of(technology + ".autoconfigure", "autoconfigure." + technology)
-                .map(part -> "org.springframework.boot." + part + "." + simpleName)
-                .filter(type -> ClassUtils.isPresent(type, loader))
-                .flatMap(type ->
-                        Stream.of(beans.getBeanNamesForType(ClassUtils.resolveClassName(type, loader), true, false)))
+        String type = "org.springframework.boot." + technology + ".autoconfigure." + simpleName;
+        if (!ClassUtils.isPresent(type, loader)) {
+            return Optional.empty();
+        }
+        return Stream.of(beans.getBeanNamesForType(ClassUtils.resolveClassName(type, loader), true, false))
                 .filter(bean -> beans.containsBeanDefinition(bean)
                         && ContainerImageMetadata.isPresent(beans.getBeanDefinition(bean)))
                 .findFirst();

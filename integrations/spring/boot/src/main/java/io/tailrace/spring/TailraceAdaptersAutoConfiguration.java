@@ -22,11 +22,11 @@ import org.springframework.context.annotation.Configuration;
 import org.springframework.core.annotation.Order;
 import org.springframework.core.env.Environment;
 
-/** Adapts Boot 4's connection details and health API, whose packages differ between Boot 3 and 4. */
+/** Adapts Boot's connection details and health API, each if the application has Boot's module for it. */
 @AutoConfiguration(after = TailraceRuntimeAutoConfiguration.class)
 @ConditionalOnClass(Tailrace.class)
 @ConditionalOnBean(TailraceLifecycle.class)
-public class TailraceBoot4AutoConfiguration {
+public class TailraceAdaptersAutoConfiguration {
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnClass(JdbcConnectionDetails.class)
     static class JdbcConfiguration {
