@@ -12,7 +12,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Tests the shell functions of {@code launch.sh}. */
+/** Tests the shell functions of {@code launch.sh}, and the image's script. */
 class LaunchTest {
 
     private static final String DEFAULT_OPTIONS = "-Xmx512m -XX:+UseSerialGC -XX:+ExitOnOutOfMemoryError";
@@ -55,6 +55,23 @@ class LaunchTest {
 
         assertThat(shell(Map.of(), script).contains(" --enable-final-field-mutation=ALL-UNNAMED "))
                 .isEqualTo(isAllowed);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "status, TAILRACE_JAVA_OPTS, -Xmx2g, -XX:+UseSerialGC -XX:TieredStopAtLevel=1",
+        "status, TAILRACE_JAVA_OPTS, -XX:+UseZGC, -XX:TieredStopAtLevel=1",
+        "status, JAVA_TOOL_OPTIONS, '-Da=b\t-XX:+UseG1GC\t', -XX:TieredStopAtLevel=1",
+        "run engine, TAILRACE_JAVA_OPTS, -Xmx2g, ''",
+        "-c a.yml console, TAILRACE_JAVA_OPTS, -Xmx2g, ''",
+    })
+    void imageTunesShortVerbsAndKeepsTheUsersCollector(
+            String arguments, String variable, String value, String expected, @TempDir Path bin) throws Exception {
+        String script = "printf '#!/bin/sh\\necho \"$@\"' >\"$BIN/java\"; chmod +x \"$BIN/java\";"
+                + " PATH=$BIN:$PATH sh ../deploy/tailrace.sh " + arguments;
+
+        assertThat(shell(Map.of("BIN", bin.toString(), variable, value), script))
+                .startsWith((expected + " -XX:+ExitOnOutOfMemoryError --enable-native-access").strip());
     }
 
     private static String shell(Map<String, String> variables, String script) throws IOException, InterruptedException {
