@@ -22,6 +22,7 @@ logged() { grep -qE "$1" target/log; }
 start() {
     : >target/log
     QUARKUS_DATASOURCE_JDBC_URL=$JDBC_URL java -Xmx512m "${quick_start[@]}" -Dquarkus.http.port=0 "$@" \
+        --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow \
         -jar target/quarkus-app/quarkus-run.jar >>target/log 2>&1 &
     service=$!
     await logged 'Listening on'

@@ -11,6 +11,10 @@
     <maven.compiler.parameters>true</maven.compiler.parameters>
     <tailrace.version>0.9.0-SNAPSHOT</tailrace.version>
     <boot.version>4.2.1</boot.version>
+    <!-- These options turn off the JVM's warnings about Kafka's compression libraries. -->
+    <jvm.options>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</jvm.options>
+    <spring-boot.run.jvmArguments>${jvm.options}</spring-boot.run.jvmArguments>
+    <argLine>${jvm.options}</argLine>
   </properties>
 
   <dependencyManagement>

@@ -11,6 +11,8 @@
     <maven.compiler.parameters>true</maven.compiler.parameters>
     <tailrace.version>0.9.0-SNAPSHOT</tailrace.version>
     <boot.version>4.2.1</boot.version>
+    <!-- These options turn off the JVM's warnings about Kafka's compression libraries. -->
+    <spring-boot.run.jvmArguments>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</spring-boot.run.jvmArguments>
   </properties>
 
   <dependencyManagement>
