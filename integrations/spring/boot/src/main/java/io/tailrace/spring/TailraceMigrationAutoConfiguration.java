@@ -1,8 +1,6 @@
 package io.tailrace.spring;
 
 import io.tailrace.schema.SchemaUpdate;
-import java.lang.reflect.InvocationHandler;
-import java.lang.reflect.Proxy;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
@@ -97,25 +95,29 @@ public class TailraceMigrationAutoConfiguration {
     @ConditionalOnClass(Callback.class)
     @Conditional(Migrates.class)
     static class WithFlyway {
-        /** A class would have bridge methods with a type that the Flyway of Boot 3.5 lacks, so Spring could not inspect it. */
         @Bean
-        @SuppressWarnings("ReferenceEquality") // A proxy equals only itself.
         Callback tailraceFlywayCallback(SpringMigration migration) {
-            InvocationHandler methods = (proxy, method, arguments) -> switch (method.getName()) {
-                case "supports" -> arguments[0] == Event.BEFORE_MIGRATE;
-                case "canHandleInTransaction" -> false;
-                case "handle" -> {
-                    Context context = (Context) arguments[1];
-                    migration.runForTool(context.getConfiguration().getDataSource(), context.getConnection());
-                    yield true;
+            return new Callback() {
+                @Override
+                public boolean supports(Event event, Context context) {
+                    return event == Event.BEFORE_MIGRATE;
                 }
-                case "getCallbackName", "toString" -> "Tailrace";
-                case "equals" -> proxy == arguments[0];
-                case "hashCode" -> System.identityHashCode(proxy);
-                default -> InvocationHandler.invokeDefault(proxy, method, arguments);
+
+                @Override
+                public boolean canHandleInTransaction(Event event, Context context) {
+                    return false;
+                }
+
+                @Override
+                public void handle(Event event, Context context) {
+                    migration.runForTool(context.getConfiguration().getDataSource(), context.getConnection());
+                }
+
+                @Override
+                public String getCallbackName() {
+                    return "Tailrace";
+                }
             };
-            return (Callback)
-                    Proxy.newProxyInstance(Callback.class.getClassLoader(), new Class<?>[] {Callback.class}, methods);
         }
 
         /** A customizer that sets callbacks replaces Boot's list, and so does a class in Flyway's {@code db/callback}. */
