@@ -245,7 +245,8 @@
           </execution>
         </executions>
       </plugin>
-      <!-- For OldestLibrariesTest: the versions that Spring Boot 3.5.16 manages. -->
+      <!-- For OldestLibrariesTest: the release lines that Micronaut 4.10 manages, which are older than those of Spring Boot 4
+           and Quarkus. kafka-clients 3.9 is supported for as long as that Micronaut is. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>
