@@ -108,12 +108,12 @@
     <hikaricp.version>7.1.0</hikaricp.version>
 
     <!-- For tests and benchmarks only -->
-    <!-- The line of Boot 3.5. The module tailrace-spring-boot tests the newest. -->
-    <hibernate.version>6.6.59.Final</hibernate.version>
+    <hibernate.version>7.4.18.Final</hibernate.version>
+    <jakarta-persistence.version>3.2.0</jakarta-persistence.version>
     <jakarta-transaction.version>2.0.1</jakarta-transaction.version>
     <jdbi.version>3.56.0</jdbi.version>
     <jooq.version>3.21.10</jooq.version>
-    <db-scheduler.version>16.7.1</db-scheduler.version>
+    <db-scheduler.version>16.12.0</db-scheduler.version>
 
     <!-- General libraries -->
     <!-- Tailrace itself stays on Jackson 2, because Kafka, Debezium and Avro need it. Jackson 3 is for applications' mappers. -->

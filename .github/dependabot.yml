@@ -5,9 +5,8 @@ updates:
   - package-ecosystem: maven
     # The root brings its modules.
     directories: [/, "/examples/*"]
-    # These name older versions on purpose, and Dependabot would give a library the same version in every pom.
+    # This module names older versions on purpose, and Dependabot would give a library the same version in every pom.
     exclude-paths:
-      - verification/benchmarks
       - verification/system-tests
     schedule:
       interval: weekly

@@ -119,7 +119,7 @@
     <dependency>
       <groupId>jakarta.persistence</groupId>
       <artifactId>jakarta.persistence-api</artifactId>
-      <version>3.1.0</version>
+      <version>${jakarta-persistence.version}</version>
       <scope>test</scope>
     </dependency>
     <dependency>

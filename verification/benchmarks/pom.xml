@@ -17,9 +17,9 @@
 
   <properties>
     <publish.skip>true</publish.skip>
-    <!-- The line of Boot that db-scheduler-spring-boot-starter is built for, and its version of Spring. -->
-    <spring-boot.version>3.5.16</spring-boot.version>
-    <spring.version>6.2.19</spring.version>
+    <spring-boot.version>4.2.1</spring-boot.version>
+    <!-- The version that this Boot brings. -->
+    <spring.version>7.1.1</spring.version>
   </properties>
 
   <!-- For the Spring services. Boot's BOM is not imported, because it would change the libraries of the other contenders. -->
@@ -33,16 +33,11 @@
         <scope>import</scope>
       </dependency>
       <dependency>
-        <groupId>org.springframework</groupId>
-        <artifactId>spring-core</artifactId>
-        <version>${spring.version}</version>
-        <exclusions>
-          <!-- Has the same classes as the broker's commons-logging. -->
-          <exclusion>
-            <groupId>org.springframework</groupId>
-            <artifactId>spring-jcl</artifactId>
-          </exclusion>
-        </exclusions>
+        <groupId>tools.jackson</groupId>
+        <artifactId>jackson-bom</artifactId>
+        <version>${jackson3.version}</version>
+        <type>pom</type>
+        <scope>import</scope>
       </dependency>
       <dependency>
         <groupId>org.springframework.boot</groupId>
@@ -56,24 +51,35 @@
       </dependency>
       <dependency>
         <groupId>org.springframework.boot</groupId>
-        <artifactId>spring-boot-actuator</artifactId>
+        <artifactId>spring-boot-jdbc</artifactId>
         <version>${spring-boot.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.springframework.boot</groupId>
+        <artifactId>spring-boot-sql</artifactId>
+        <version>${spring-boot.version}</version>
+      </dependency>
+      <!-- Hibernate's own artifacts name two versions. -->
+      <dependency>
+        <groupId>org.jboss.logging</groupId>
+        <artifactId>jboss-logging</artifactId>
+        <version>3.6.3.Final</version>
       </dependency>
       <!-- Hibernate's versions conflict with those of Kafka Connect, JAXB and AssertJ. These are the newer ones. -->
       <dependency>
         <groupId>jakarta.xml.bind</groupId>
         <artifactId>jakarta.xml.bind-api</artifactId>
-        <version>4.0.0</version>
+        <version>4.0.5</version>
       </dependency>
       <dependency>
         <groupId>jakarta.activation</groupId>
         <artifactId>jakarta.activation-api</artifactId>
-        <version>2.1.1</version>
+        <version>2.1.4</version>
       </dependency>
       <dependency>
         <groupId>net.bytebuddy</groupId>
         <artifactId>byte-buddy</artifactId>
-        <version>1.18.3</version>
+        <version>1.18.17</version>
       </dependency>
     </dependencies>
   </dependencyManagement>
@@ -160,7 +166,7 @@
       <groupId>com.zaxxer</groupId>
       <artifactId>HikariCP</artifactId>
     </dependency>
-    <!-- For the Spring services: the two starters, JPA, and spring-web, without which Boot makes no JSON mapper. -->
+    <!-- For the Spring services: the two starters, JPA and Boot's JSON mapper. -->
     <dependency>
       <groupId>io.tailrace</groupId>
       <artifactId>tailrace-spring-boot</artifactId>
@@ -179,7 +185,7 @@
     </dependency>
     <dependency>
       <groupId>com.github.kagkarlsson</groupId>
-      <artifactId>db-scheduler-spring-boot-starter</artifactId>
+      <artifactId>db-scheduler-spring-boot-4-starter</artifactId>
       <version>${db-scheduler.version}</version>
       <scope>runtime</scope>
     </dependency>
@@ -204,20 +210,25 @@
       <artifactId>spring-orm</artifactId>
     </dependency>
     <dependency>
-      <groupId>org.springframework</groupId>
-      <artifactId>spring-web</artifactId>
+      <groupId>org.springframework.boot</groupId>
+      <artifactId>spring-boot-hibernate</artifactId>
+      <version>${spring-boot.version}</version>
       <scope>runtime</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework.boot</groupId>
+      <artifactId>spring-boot-jackson</artifactId>
+      <version>${spring-boot.version}</version>
+      <scope>runtime</scope>
+    </dependency>
+    <dependency>
+      <groupId>tools.jackson.core</groupId>
+      <artifactId>jackson-databind</artifactId>
     </dependency>
     <dependency>
       <groupId>jakarta.persistence</groupId>
       <artifactId>jakarta.persistence-api</artifactId>
-      <version>3.1.0</version>
-    </dependency>
-    <dependency>
-      <groupId>org.hibernate.orm</groupId>
-      <artifactId>hibernate-core</artifactId>
-      <version>${hibernate.version}</version>
-      <scope>runtime</scope>
+      <version>${jakarta-persistence.version}</version>
     </dependency>
     <dependency>
       <groupId>org.apache.kafka</groupId>

@@ -1,9 +1,7 @@
 package io.tailrace.benchmarks.spring;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
 import com.github.kagkarlsson.scheduler.Scheduler;
 import com.github.kagkarlsson.scheduler.boot.config.DbSchedulerCustomizer;
-import com.github.kagkarlsson.scheduler.serializer.JacksonSerializer;
 import com.github.kagkarlsson.scheduler.serializer.Serializer;
 import com.github.kagkarlsson.scheduler.task.Task;
 import com.github.kagkarlsson.scheduler.task.helper.Tasks;
@@ -14,6 +12,7 @@ import io.tailrace.benchmarks.contender.ServerAddresses;
 import java.util.Map;
 import java.util.Optional;
 import org.springframework.context.annotation.Bean;
+import tools.jackson.databind.json.JsonMapper;
 
 /**
  * A Spring Boot service with db-scheduler's starter, and the lock-and-fetch polling that its guide recommends for
@@ -73,13 +72,27 @@ public final class DbSchedulerService implements ContenderPipeline {
         }
 
         @Bean
-        DbSchedulerCustomizer jsonPayloads(ObjectMapper mapper) {
+        DbSchedulerCustomizer jsonPayloads(JsonMapper mapper) {
             return new DbSchedulerCustomizer() {
                 @Override
                 public Optional<Serializer> serializer() {
-                    return Optional.of(new JacksonSerializer(mapper));
+                    return Optional.of(new JsonSerializer(mapper));
                 }
             };
+        }
+    }
+
+    /** Uses Boot's mapper, as Tailrace's service does. */
+    private record JsonSerializer(JsonMapper mapper) implements Serializer {
+
+        @Override
+        public byte[] serialize(Object data) {
+            return mapper.writeValueAsBytes(data);
+        }
+
+        @Override
+        public <T> T deserialize(Class<T> type, byte[] bytes) {
+            return mapper.readValue(bytes, type);
         }
     }
 }

@@ -22,7 +22,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The two Spring services share a class path, which has other versions of Spring than the starter is built with. */
+/** The two Spring services share a class path, and each must run only its own rows. */
 @Tag("long")
 @Tag("servers")
 class SpringServicesTest {
