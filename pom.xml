@@ -103,6 +103,7 @@
     <debezium.version>3.8.0.Final</debezium.version>
     <!-- Applies to all Kafka artifacts. PartLibraries lists the release lines of both that a start accepts. -->
     <kafka.version>4.4.0</kafka.version>
+    <!-- Must match the version of Kafka Streams. -->
     <rocksdb.version>10.1.3</rocksdb.version>
     <postgresql.version>42.7.15</postgresql.version>
     <hikaricp.version>7.1.0</hikaricp.version>
@@ -135,6 +136,7 @@
     <log4j.version>2.25.5</log4j.version>
 
     <!-- Embedded PostgreSQL and the libraries that unpack it -->
+    <!-- Stays on 18, because a new major version cannot open the data of earlier local runs. -->
     <postgres.version>18.6.0</postgres.version>
     <commons-compress.version>1.28.0</commons-compress.version>
     <xz.version>1.13</xz.version>

@@ -10,7 +10,7 @@
     <maven.compiler.release>25</maven.compiler.release>
     <maven.compiler.parameters>true</maven.compiler.parameters>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
-    <!-- Builds with 4.0.2 and 4.0.2.1 failed, because Maven could not resolve all of their artifacts. -->
+    <!-- Builds with 3.38.1, 4.0.2 and 4.0.2.1 failed, because Maven could not resolve all of their artifacts. -->
     <quarkus.version>3.36.1</quarkus.version>
     <quarkus.analytics.disabled>true</quarkus.analytics.disabled>
   </properties>

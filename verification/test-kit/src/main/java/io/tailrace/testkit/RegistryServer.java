@@ -30,6 +30,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RegistryServer {
 
+    /** Maven could not resolve all artifacts of the newer releases. */
     private static final String VERSION = "2.3.1.Final";
 
     private static final String NAME = "apicurio-registry-app";
