@@ -41,7 +41,7 @@ updates:
         patterns: ["*"]
         update-types: [minor, patch]
     ignore:
-      # VitePress 1 does not build with Vite 8.
+      # With Vite 8, VitePress 1 builds a site that lacks scripts: see site/README.md.
       - dependency-name: vite
         update-types: ["version-update:semver-major"]
 
