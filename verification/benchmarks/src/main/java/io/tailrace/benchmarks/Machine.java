@@ -32,7 +32,7 @@ record Machine(int cores, String processor, long memoryMiB, String system, Strin
                     .map(line -> line.substring(line.indexOf(':') + 1).strip())
                     .findFirst()
                     .orElse(UNKNOWN);
-        } catch (IOException e) {
+        } catch (IOException _) {
             // Only Linux has the file.
             return UNKNOWN;
         }

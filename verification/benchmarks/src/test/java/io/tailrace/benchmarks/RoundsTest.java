@@ -47,6 +47,6 @@ class RoundsTest {
                 List.of(Map.entry(BACKLOG_PEER, turn), Map.entry(BACKLOG, turn)),
                 () -> Instant.ofEpochSecond(order.size()),
                 () -> Duration.ofMillis(500L * Math.min(order.size(), compilingTurns)),
-                (subject, taken) -> order.add(subject));
+                (subject, _) -> order.add(subject));
     }
 }

@@ -66,7 +66,7 @@ final class BoundedTransactions implements Transactions {
             if (share.tryAcquire(timeoutMillis, TimeUnit.MILLISECONDS)) {
                 return;
             }
-        } catch (InterruptedException e) {
+        } catch (InterruptedException _) {
             wasInterrupted = true;
         } finally {
             if (wasInterrupted) {

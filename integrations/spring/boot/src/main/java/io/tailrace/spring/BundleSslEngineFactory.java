@@ -43,8 +43,7 @@ public final class BundleSslEngineFactory implements SslEngineFactory {
         Map<String, String> properties = new HashMap<>();
         properties.put(SslConfigs.SSL_ENGINE_FACTORY_CLASS_CONFIG, BundleSslEngineFactory.class.getName());
         properties.put(
-                SslConfigs.SSL_PROVIDER_CONFIG,
-                NAMES.computeIfAbsent(bundle, unnamed -> "bundle-" + UUID.randomUUID()));
+                SslConfigs.SSL_PROVIDER_CONFIG, NAMES.computeIfAbsent(bundle, _ -> "bundle-" + UUID.randomUUID()));
         String[] ciphers = bundle.getOptions().getCiphers();
         if (ciphers != null) {
             properties.put(SslConfigs.SSL_CIPHER_SUITES_CONFIG, String.join(",", ciphers));

@@ -198,7 +198,7 @@ final class HandlerAdvice {
         }
         try {
             return BeanFactoryAnnotationUtils.qualifiedBeanOfType(beans, TransactionManager.class, qualifier);
-        } catch (NoSuchBeanDefinitionException e) {
+        } catch (NoSuchBeanDefinitionException _) {
             return null;
         }
     }

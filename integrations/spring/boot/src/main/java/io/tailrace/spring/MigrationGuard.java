@@ -148,7 +148,7 @@ public final class MigrationGuard implements BeanPostProcessor {
     private static Stream<String> urlOfAConnection(DataSource source) {
         try (Connection connection = source.getConnection()) {
             return Stream.ofNullable(connection.getMetaData().getURL());
-        } catch (SQLException | RuntimeException e) {
+        } catch (SQLException | RuntimeException _) {
             // A migration gets no connection either, as from a mock.
             return Stream.empty();
         }

@@ -7,7 +7,7 @@ import java.util.function.BiConsumer;
  * the template. Thread-safe.
  */
 final class PayloadCheck {
-    private volatile BiConsumer<Object, String> check = (payload, json) -> {};
+    private volatile BiConsumer<Object, String> check = (_, _) -> {};
 
     void use(BiConsumer<Object, String> ofPayloadAndJson) {
         check = ofPayloadAndJson;

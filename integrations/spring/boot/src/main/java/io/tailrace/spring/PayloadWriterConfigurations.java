@@ -42,7 +42,7 @@ final class PayloadWriterConfigurations {
             return complete.equals(given)
                     ? mapper
                     : mapper.rebuild()
-                            .changeDefaultPropertyInclusion(any -> complete)
+                            .changeDefaultPropertyInclusion(_ -> complete)
                             .build();
         }
     }

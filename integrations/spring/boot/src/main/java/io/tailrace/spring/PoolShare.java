@@ -53,8 +53,7 @@ record PoolShare(Map<String, Integer> workers, int connections) {
         for (int excess = sum(workers) - connections; excess > 0; excess--) {
             unset.stream()
                     .max(Comparator.comparingInt(channel -> workers.getOrDefault(channel, 0)))
-                    .ifPresent(
-                            largest -> workers.computeIfPresent(largest, (channel, count) -> Math.max(1, count - 1)));
+                    .ifPresent(largest -> workers.computeIfPresent(largest, (_, count) -> Math.max(1, count - 1)));
         }
         return new PoolShare(workers, connections);
     }

@@ -41,7 +41,7 @@ final class RunContextConfigurations {
         @Bean
         SmartInitializingSingleton tailraceTenantRestorerCheck(
                 ObjectProvider<TenantHolder> holders, ObjectProvider<Handlers> handlers) {
-            return () -> holders.ifAvailable(holder -> handlers.ifUnique(Tenant::requireRestorer));
+            return () -> holders.ifAvailable(_ -> handlers.ifUnique(Tenant::requireRestorer));
         }
 
         private static void requireRestorer(Handlers handlers) {

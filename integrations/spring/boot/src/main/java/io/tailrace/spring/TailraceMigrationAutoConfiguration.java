@@ -87,7 +87,7 @@ public class TailraceMigrationAutoConfiguration {
     @Bean(CHECK_BEAN)
     @Conditional(DoesNotMigrate.class)
     ApplicationListener<ApplicationStartedEvent> tailraceSchemaCheck(SpringMigration migration) {
-        return event -> migration.reportMissingSchema();
+        return _ -> migration.reportMissingSchema();
     }
 
     /** Migrating before Flyway has created its history would make it take a shared schema for a used one. */

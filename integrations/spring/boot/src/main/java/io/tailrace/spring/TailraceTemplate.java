@@ -222,7 +222,7 @@ public class TailraceTemplate {
      */
     public boolean once(String consumer, UUID eventId, Runnable work) {
         InboxOutcome outcome = required.execute(
-                status -> write(connection -> client.inbox().once(connection, consumer, eventId, work::run)));
+                _ -> write(connection -> client.inbox().once(connection, consumer, eventId, work::run)));
         if (outcome == InboxOutcome.RUNNING) {
             throw new CannotAcquireLockException(
                     "Another transaction of %s is handling the event %s. Try again.".formatted(consumer, eventId));
@@ -244,7 +244,7 @@ public class TailraceTemplate {
             throw new IllegalTransactionStateException("The transaction is read-only. Publish in one that can write.");
         }
         // Refuses a connection that a query has bound to the transaction of another database.
-        mandatory.executeWithoutResult(status -> {});
+        mandatory.executeWithoutResult(_ -> {});
         PendingEvents.add(event(event), target, isStated, hasListeners);
         if (!canWait) {
             PendingEvents.write();

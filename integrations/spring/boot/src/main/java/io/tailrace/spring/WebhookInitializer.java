@@ -53,7 +53,7 @@ final class WebhookInitializer implements ApplicationContextInitializer<Configur
                     ResourceUtils.isUrl(location) ? context.getResource(location) : new FileSystemResource(location);
             return SECTION.matcher(file.getContentAsString(StandardCharsets.UTF_8))
                     .find();
-        } catch (IOException | IllegalArgumentException e) {
+        } catch (IOException | IllegalArgumentException _) {
             // The file is optional, and the start reports a wrong location.
             return false;
         }

@@ -108,7 +108,7 @@ class ApplicationEventsTest {
         @TransactionalEventListener
         void on(Renamed event) {
             new TransactionTemplate(manager, new DefaultTransactionDefinition(Propagation.REQUIRES_NEW.value()))
-                    .executeWithoutResult(status -> tailrace.publish(
+                    .executeWithoutResult(_ -> tailrace.publish(
                             Event.of("sales.other").json(tailrace.toJson(event)).header("by", "own")));
         }
 
@@ -283,7 +283,7 @@ class ApplicationEventsTest {
     void forwardingListenersWriteOneRowInEveryPhase() {
         assertThat(rowsWith(ApplicationListener.forPayload(this::forward))).containsExactly("1 own", "2 own");
         assertThat(rowsWith(in(TransactionPhase.BEFORE_COMMIT, this::forward))).containsExactly("1 own", "2 own");
-        assertThat(rowsWith(in(TransactionPhase.AFTER_COMMIT, event -> {}))).containsExactly("1", "2");
+        assertThat(rowsWith(in(TransactionPhase.AFTER_COMMIT, _ -> {}))).containsExactly("1", "2");
 
         List<UUID> ids = new ArrayList<>();
         Consumer<Object> separately = event -> commit(() -> {
@@ -379,7 +379,7 @@ class ApplicationEventsTest {
         assertThat(rowsWith(in(TransactionPhase.AFTER_COMMIT, event -> commit(() -> tailrace.publish(plainly(event))))))
                 .containsExactly("1", "2");
 
-        assertThat(rowsWith(ApplicationListener.forPayload(event -> tailrace.publish(new Placed("child", 9)))))
+        assertThat(rowsWith(ApplicationListener.forPayload(_ -> tailrace.publish(new Placed("child", 9)))))
                 .containsExactlyInAnyOrder("1", "2", "9", "9");
         context.addApplicationListener(ApplicationListener.forPayload(event -> {
             if (event instanceof String) {
@@ -392,7 +392,7 @@ class ApplicationEventsTest {
 
     @Test
     void aListenersNextEventOfTheTypeOrItsNewerVersionCostsNoRow() {
-        assertThat(rowsWith(ApplicationListener.forPayload(event -> forward(placed(9)))))
+        assertThat(rowsWith(ApplicationListener.forPayload(_ -> forward(placed(9)))))
                 .containsExactly("1", "9 own", "2", "9 own");
         assertThat(rowsWith(ApplicationListener.forPayload(
                         event -> tailrace.publish(rebuilt(event, "").version(2)))))
@@ -401,7 +401,7 @@ class ApplicationEventsTest {
         @TailraceEvent("sales.noted")
         record Noted(int step, Optional<String> note) {}
         context.addApplicationListener(
-                ApplicationListener.forPayload(event -> forward(new Noted(1, Optional.of("filled")))));
+                ApplicationListener.forPayload(_ -> forward(new Noted(1, Optional.of("filled")))));
         assertRefused(() -> commit(() -> context.publishEvent(new Noted(1, Optional.empty()))), BOTH_SETTINGS);
     }
 
@@ -477,7 +477,7 @@ class ApplicationEventsTest {
             commit(() -> List.of(new Filtered(0), new Filtered(1)).forEach(always::publishEvent));
             assertThat(takeRows()).containsExactlyInAnyOrder("0", "1");
 
-            always.addApplicationListener(ApplicationListener.forPayload(event -> tailrace.publish(placed(2))));
+            always.addApplicationListener(ApplicationListener.forPayload(_ -> tailrace.publish(placed(2))));
             commit(() -> always.publishEvent(placed(1)));
             assertThat(takeRows()).containsExactly("1", "2");
         }
@@ -510,7 +510,7 @@ class ApplicationEventsTest {
     @Test
     void aForwarderThatComesAfterAnotherRowOfTheKeyIsPairedOrRefused() {
         context.addApplicationListener(ApplicationListener.forPayload(
-                event -> tailrace.publish(Event.of("trail.logged").key("o-1").header("by", "audit"))));
+                _ -> tailrace.publish(Event.of("trail.logged").key("o-1").header("by", "audit"))));
         assertThat(rowsWith(ApplicationListener.forPayload(tailrace::publish)))
                 .containsExactly("1", "audit", "2", "audit");
 
@@ -543,11 +543,11 @@ class ApplicationEventsTest {
 
         TransactionTemplate reading = transaction(Propagation.REQUIRED);
         reading.setReadOnly(true);
-        assertRefused(() -> reading.executeWithoutResult(status -> publish.run()), "read-only");
+        assertRefused(() -> reading.executeWithoutResult(_ -> publish.run()), "read-only");
 
         List<Throwable> afterCommit = new ArrayList<>();
         context.addApplicationListener(
-                in(TransactionPhase.AFTER_COMMIT, event -> afterCommit.add(catchThrowable(publish::run))));
+                in(TransactionPhase.AFTER_COMMIT, _ -> afterCommit.add(catchThrowable(publish::run))));
         commit(() -> context.publishEvent("not typed"));
         assertThat(afterCommit).singleElement().asString().contains("already ended");
     }
@@ -591,8 +591,8 @@ class ApplicationEventsTest {
     @Test
     void anExceptionThatTheMulticasterSwallowsFailsTheCommit() {
         var multicaster = context.getBean(SimpleApplicationEventMulticaster.class);
-        multicaster.setErrorHandler(swallowed -> {});
-        multicaster.setTaskExecutor(neverRun -> {});
+        multicaster.setErrorHandler(_ -> {});
+        multicaster.setTaskExecutor(_ -> {});
         for (Object event : List.of(new Ship(1), new Unwritable())) {
             assertRefused(
                     () -> commit(() -> {
@@ -733,7 +733,7 @@ class ApplicationEventsTest {
     }
 
     private void commit(Runnable work) {
-        transaction(Propagation.REQUIRES_NEW).executeWithoutResult(status -> work.run());
+        transaction(Propagation.REQUIRES_NEW).executeWithoutResult(_ -> work.run());
     }
 
     private void rollBack(Propagation propagation, Runnable work) {
@@ -750,6 +750,6 @@ class ApplicationEventsTest {
     private List<String> takeRows() {
         return jdbc.query("""
                 WITH taken AS (DELETE FROM tailrace.outbox RETURNING ctid AS place, *)
-                SELECT concat_ws(' ', payload->>'step', headers->>'by', tenant_id) FROM taken ORDER BY occurred_at, place""", (row, number) -> row.getString(1));
+                SELECT concat_ws(' ', payload->>'step', headers->>'by', tenant_id) FROM taken ORDER BY occurred_at, place""", (row, _) -> row.getString(1));
     }
 }

@@ -168,8 +168,7 @@ class AutoConfigurationTest {
         var sparse = JsonMapper.builder()
                 .changeDefaultPropertyInclusion(all -> all.withValueInclusion(JsonInclude.Include.NON_DEFAULT));
         runner.withBean(JsonMapper.class, sparse::build)
-                .withBean(
-                        CommandHandler.class, () -> CommandHandler.of("pay", Pay.class, (pay, row) -> Result.success()))
+                .withBean(CommandHandler.class, () -> CommandHandler.of("pay", Pay.class, (_, _) -> Result.success()))
                 .withPropertyValues("tailrace.application-events=false")
                 .run(context -> {
                     var tailrace = context.getBean(TailraceTemplate.class);
@@ -223,7 +222,7 @@ class AutoConfigurationTest {
         return type.cast(Proxy.newProxyInstance(
                 type.getClassLoader(),
                 new Class<?>[] {type},
-                (proxy, method, arguments) -> method.getDeclaringClass() == Object.class
+                (_, method, arguments) -> method.getDeclaringClass() == Object.class
                         ? method.invoke(results, arguments)
                         : results.get(method.getName())));
     }

@@ -167,7 +167,7 @@ class BacklogApplication {
         private void readApart() {
             TransactionTemplate apart = new TransactionTemplate(manager);
             apart.setPropagationBehaviorName("PROPAGATION_REQUIRES_NEW");
-            apart.executeWithoutResult(status ->
+            apart.executeWithoutResult(_ ->
                     seenApart.add(jdbc.queryForList("SELECT id FROM effect").size()));
         }
 

@@ -76,7 +76,7 @@ import org.springframework.transaction.support.TransactionTemplate;
 /** Writes from the callbacks of entities and transactions, on a pool that does not commit by accident. */
 @RealParts
 class CallbackWritesTest {
-    private static final ThreadLocal<Consumer<String>> CALLBACK = ThreadLocal.withInitial(() -> name -> {});
+    private static final ThreadLocal<Consumer<String>> CALLBACK = ThreadLocal.withInitial(() -> _ -> {});
 
     private final LocalContainerEntityManagerFactoryBean factory = new LocalContainerEntityManagerFactoryBean();
     private final HikariDataSource pool = new HikariDataSource();
@@ -204,7 +204,7 @@ class CallbackWritesTest {
     void rowsOfPendingChangesPrecedeTheWriteThatFlushesThem() {
         commit(
                 () -> entities.persist(new Item()),
-                () -> entities.unwrap(Session.class).doWork(connection -> publish("own")));
+                () -> entities.unwrap(Session.class).doWork(_ -> publish("own")));
         assertThat(takeEvents()).containsExactly("pre-persist", "post-persist", "own");
     }
 
@@ -212,7 +212,7 @@ class CallbackWritesTest {
     void applicationEventsShareOneFlushAndMayComeFromCallbacks() {
         @TailraceEvent("test.typed")
         record Typed(@OrderingKey String step) {}
-        var typed = new TailraceTemplate(TailraceClient.create(), pool, manager, payload -> "1");
+        var typed = new TailraceTemplate(TailraceClient.create(), pool, manager, _ -> "1");
         var statistics = entities.getEntityManagerFactory()
                 .unwrap(SessionFactoryImplementor.class)
                 .getStatistics();
@@ -256,7 +256,7 @@ class CallbackWritesTest {
                     checkWritesAfterTheEnd(second);
                     var savepoint = new TransactionTemplate(second);
                     savepoint.setPropagationBehavior(TransactionDefinition.PROPAGATION_NESTED);
-                    new TransactionTemplate(second).executeWithoutResult(status -> {
+                    new TransactionTemplate(second).executeWithoutResult(_ -> {
                         savepoint.executeWithoutResult(TransactionStatus::setRollbackOnly);
                         publish("after-savepoint");
                     });
@@ -289,7 +289,7 @@ class CallbackWritesTest {
 
     @Test
     void rowsWrittenInAHandlersCommitKeepItsOrigin(Stack stack, @TempDir Path directory) throws Exception {
-        var handler = EventHandler.of("billing", "test.cause", Integer.class, (payload, event) -> {
+        var handler = EventHandler.of("billing", "test.cause", Integer.class, (_, _) -> {
             TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
                 @Override
                 public void beforeCommit(boolean readOnly) {
@@ -325,7 +325,7 @@ class CallbackWritesTest {
     }
 
     private void checkWritesAfterTheEnd(PlatformTransactionManager used) {
-        new TransactionTemplate(used).executeWithoutResult(status -> writeAfterTheEnd(used));
+        new TransactionTemplate(used).executeWithoutResult(_ -> writeAfterTheEnd(used));
         assertOnlyNewTransactionsWrote(2);
         new TransactionTemplate(used).executeWithoutResult(status -> {
             writeAfterTheEnd(used);
@@ -356,10 +356,10 @@ class CallbackWritesTest {
     private void tryWrites(PlatformTransactionManager used) {
         var separate = new TransactionTemplate(used);
         separate.setPropagationBehavior(TransactionDefinition.PROPAGATION_REQUIRES_NEW);
-        separate.executeWithoutResult(status -> publish("separate"));
+        separate.executeWithoutResult(_ -> publish("separate"));
         refusals.add(String.valueOf(catchThrowable(() -> publish("direct"))));
         new TransactionTemplate(used)
-                .executeWithoutResult(status -> refusals.add(String.valueOf(catchThrowable(() -> publish("joined")))));
+                .executeWithoutResult(_ -> refusals.add(String.valueOf(catchThrowable(() -> publish("joined")))));
     }
 
     private void assertOnlyNewTransactionsWrote(int callbacks) {
@@ -374,7 +374,7 @@ class CallbackWritesTest {
 
     private void commit(Runnable... steps) {
         new TransactionTemplate(manager)
-                .executeWithoutResult(status -> List.of(steps).forEach(Runnable::run));
+                .executeWithoutResult(_ -> List.of(steps).forEach(Runnable::run));
     }
 
     private List<String> takeEvents() {
@@ -385,6 +385,6 @@ class CallbackWritesTest {
     }
 
     private List<String> query(String sql) {
-        return new JdbcTemplate(pool).query(sql, (row, number) -> row.getString(1));
+        return new JdbcTemplate(pool).query(sql, (row, _) -> row.getString(1));
     }
 }

@@ -121,7 +121,7 @@ class DatabaseErrorsTest {
     private static List<String> errorsOf(JdbcTemplate jdbc, String name) {
         return jdbc.query(
                 "SELECT last_error FROM tailrace.internal_command WHERE status = 'DEAD' AND command_name LIKE ?",
-                (row, number) -> row.getString(1),
+                (row, _) -> row.getString(1),
                 name);
     }
 }

@@ -211,7 +211,7 @@ class HandlerMethodsTest {
                             .withBean("calling", CommandHandler.class, () ->
                                     (CommandHandler) advised(new Calling(), subclass))
                             .withBean("refusing", Object.class, () -> advised(new Refusing(), true)),
-                    (tailrace, testing) -> {
+                    (_, testing) -> {
                         for (String name : List.of("timed", "calling", "refuse")) {
                             assertDead(testing.run(Command.of(name).json("1")), "advised");
                         }

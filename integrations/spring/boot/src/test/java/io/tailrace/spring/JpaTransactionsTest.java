@@ -84,13 +84,13 @@ class JpaTransactionsTest {
         TailraceTemplateTest.migrate(stack);
         var tailrace = new TailraceTemplate(TailraceClient.create(), source, manager);
         var caller = new TransactionTemplate(manager);
-        caller.executeWithoutResult(status -> {
+        caller.executeWithoutResult(_ -> {
             entities.persist(new Effect(1));
             tailrace.publish(Event.of("sales.order-placed"));
             assertThat(effects()).isEqualTo(List.of(1));
         });
         caller.setReadOnly(true);
-        assertThatThrownBy(() -> caller.execute(status -> tailrace.publish(Event.of("sales.order-placed"))))
+        assertThatThrownBy(() -> caller.execute(_ -> tailrace.publish(Event.of("sales.order-placed"))))
                 .hasStackTraceContaining("read-only");
     }
 
@@ -136,7 +136,7 @@ class JpaTransactionsTest {
             var inner = new TransactionTemplate(manager);
             inner.executeWithoutResult(TransactionStatus::setRollbackOnly);
             inner.setPropagationBehavior(TransactionDefinition.PROPAGATION_REQUIRES_NEW);
-            inner.executeWithoutResult(status -> entities.persist(new Effect(2)));
+            inner.executeWithoutResult(_ -> entities.persist(new Effect(2)));
             assertThatThrownBy(transaction::flush).hasMessageContaining("noRollbackFor");
             assertThatThrownBy(transaction::commit).isInstanceOf(UnexpectedRollbackException.class);
         }
@@ -152,7 +152,7 @@ class JpaTransactionsTest {
         service.setIsolationLevel(TransactionDefinition.ISOLATION_SERIALIZABLE);
         try (var transaction = transactions.begin(source)) {
             assertThat(effects()).hasSize(1);
-            Effect lazy = Objects.requireNonNull(service.execute(status -> entities.getReference(Effect.class, 1)));
+            Effect lazy = Objects.requireNonNull(service.execute(_ -> entities.getReference(Effect.class, 1)));
             assertThat(entities.getEntityManagerFactory()
                             .getPersistenceUnitUtil()
                             .isLoaded(lazy))

@@ -282,12 +282,12 @@ class KafkaListenersTest {
         var old = new Typed();
         application
                 .withBean(Typed.class, () -> old)
-                .run(context -> await().atMost(PATIENCE).until(() -> log.size() > 1 || !old.seen.isEmpty()));
+                .run(_ -> await().atMost(PATIENCE).until(() -> log.size() > 1 || !old.seen.isEmpty()));
         assertThat(old.seen).isEmpty();
         assertThat(log).allSatisfy(line -> assertThat(line).contains(problem).doesNotContain("secret"));
 
         var upgraded = new Upgraded();
-        application.withBean(Upgraded.class, () -> upgraded).run(context -> awaitCommit(stack, "typed", 2));
+        application.withBean(Upgraded.class, () -> upgraded).run(_ -> awaitCommit(stack, "typed", 2));
         assertThat(upgraded.seen).containsExactly("secret", "2");
     }
 
@@ -307,7 +307,7 @@ class KafkaListenersTest {
                 .withBean(Typed.class, () -> listener);
         Runnable readUntilItWaits = () -> {
             log.clear();
-            application.run(context -> await().atMost(PATIENCE).until(() -> log.size() > 1));
+            application.run(_ -> await().atMost(PATIENCE).until(() -> log.size() > 1));
         };
 
         readUntilItWaits.run();
@@ -315,7 +315,7 @@ class KafkaListenersTest {
         readUntilItWaits.run();
         assertThat(log.get(0)).contains("skipped the record");
         runAdvisedCommand(stack);
-        application.run(context -> awaitCommit(stack, "typed", 5));
+        application.run(_ -> awaitCommit(stack, "typed", 5));
 
         assertThat(listener.seen).containsExactly(new Paid(1), new Paid(2), new Paid(2), new Paid(4));
     }
@@ -342,7 +342,7 @@ class KafkaListenersTest {
                 .withBean(ObjectMapper.class, ObjectMapper::new)
                 .withBean(Positive.class)
                 .withBean(Demanding.class, () -> listener);
-        application.run(context -> await().atMost(PATIENCE).until(() -> log.size() > 1 || !listener.seen.isEmpty()));
+        application.run(_ -> await().atMost(PATIENCE).until(() -> log.size() > 1 || !listener.seen.isEmpty()));
         assertThat(listener.seen).isEmpty();
         assertThat(log)
                 .allSatisfy(line -> assertThat(line.replace(topic, ""))
@@ -350,7 +350,7 @@ class KafkaListenersTest {
                         .doesNotContain("7777"));
 
         runAdvisedCommand(stack);
-        application.run(context -> awaitCommit(stack, "typed", 2));
+        application.run(_ -> awaitCommit(stack, "typed", 2));
         assertThat(listener.seen).containsExactly(new Paid(2));
     }
 
@@ -365,7 +365,7 @@ class KafkaListenersTest {
         application(stack)
                 .withBean(ObjectMapper.class, ObjectMapper::new)
                 .withBean(DemandingDefault.class, () -> listener)
-                .run(context -> {
+                .run(_ -> {
                     await().atMost(PATIENCE).until(() -> log.size() > 2);
                     assertThat(log.get(1)).contains("skipped", "offset=1");
                     awaitCommit(stack, "default", 3);
@@ -382,7 +382,7 @@ class KafkaListenersTest {
         application(stack)
                 .withBean(ObjectMapper.class, ObjectMapper::new)
                 .withBean(Typed.class, () -> listener)
-                .run(context -> await().atMost(PATIENCE).until(() -> log.size() > 1 || !listener.seen.isEmpty()));
+                .run(_ -> await().atMost(PATIENCE).until(() -> log.size() > 1 || !listener.seen.isEmpty()));
         assertThat(listener.seen).isEmpty();
         assertThat(log).allSatisfy(line -> assertThat(line).contains("encoded for a schema registry", "@OnEvent"));
     }
@@ -398,12 +398,12 @@ class KafkaListenersTest {
         var listener = new WithDefault();
         ContainerPostProcessor<String, byte[], AbstractMessageListenerContainer<String, byte[]>> recover =
                 container -> container.setCommonErrorHandler(
-                        new DefaultErrorHandler((record, failure) -> listener.seen.add("failed " + record.offset())));
+                        new DefaultErrorHandler((record, _) -> listener.seen.add("failed " + record.offset())));
         application(stack)
                 .withBean(JsonMapper.class, JsonMapper::new)
                 .withBean("recover", Object.class, () -> recover)
                 .withBean(WithDefault.class, () -> listener)
-                .run(context -> awaitCommit(stack, "default", 4));
+                .run(_ -> awaitCommit(stack, "default", 4));
         assertThat(listener.seen).containsExactly("other 0", "other 1", "failed 2", new Paid(2));
     }
 

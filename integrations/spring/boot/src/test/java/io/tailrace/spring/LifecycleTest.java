@@ -168,8 +168,7 @@ class LifecycleTest {
         return AutoConfigurationTest.BOOT
                 .withBean(KafkaConnectionDetails.class, () -> kafka)
                 .withBean(
-                        CommandHandler.class,
-                        () -> CommandHandler.of("ship", String.class, (id, command) -> Result.success()))
+                        CommandHandler.class, () -> CommandHandler.of("ship", String.class, (_, _) -> Result.success()))
                 .withPropertyValues(
                         "tailrace.config=" + file,
                         "spring.datasource.url=" + stack.jdbcUrl(),

@@ -53,8 +53,7 @@ class MigratedStartTest {
                 .withConfiguration(AutoConfigurations.of(TailraceMigrationAutoConfiguration.class))
                 .withBean(SpringLiquibase.class, () -> tool)
                 .withBean(
-                        CommandHandler.class,
-                        () -> CommandHandler.of("ship", String.class, (id, command) -> Result.success()))
+                        CommandHandler.class, () -> CommandHandler.of("ship", String.class, (_, _) -> Result.success()))
                 .withPropertyValues(
                         "tailrace.namespace=" + stack.namespace(),
                         "tailrace.kafka.bootstrap-servers=" + stack.bootstrapServers(),

@@ -133,8 +133,8 @@ class ObservationTest {
                 .run(context -> {
                     var transaction = new TransactionTemplate(context.getBean(PlatformTransactionManager.class));
                     Observation.createNotStarted("request", context.getBean(ObservationRegistry.class))
-                            .observe(() -> transaction.executeWithoutResult(status ->
-                                    context.getBean(TailraceTemplate.class).schedule(Command.of("ship"))));
+                            .observe(() -> transaction.executeWithoutResult(
+                                    _ -> context.getBean(TailraceTemplate.class).schedule(Command.of("ship"))));
                     assertThat(span("send ship").getParentId())
                             .isEqualTo(span("request").getSpanId());
                 });
@@ -192,7 +192,7 @@ class ObservationTest {
             assertThat(run.error().isPresent()).as("%s", run).isEqualTo(name.equals("fail"));
             return jdbc.query(
                     "SELECT traceparent, headers ->> 'tracestate' FROM tailrace.outbox",
-                    (row, n) -> row.getString(1) + " " + row.getString(2));
+                    (row, _) -> row.getString(1) + " " + row.getString(2));
         } finally {
             manager.rollback(transaction);
         }
@@ -202,7 +202,7 @@ class ObservationTest {
         RestClient partner = RestClient.builder()
                 .observationRegistry(context.getBean(ObservationRegistry.class))
                 .requestFactory(new SimpleClientHttpRequestFactory())
-                .requestInterceptor((request, body, next) -> {
+                .requestInterceptor((request, _, _) -> {
                     seen.putAll(request.getHeaders().toSingleValueMap());
                     return new MockClientHttpResponse();
                 })

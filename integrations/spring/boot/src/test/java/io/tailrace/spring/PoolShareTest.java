@@ -61,6 +61,6 @@ class PoolShareTest {
 
     private static PoolShare share(int size, Handlers.Builder builder) {
         Handlers handlers = builder.build();
-        return PoolShare.of(size, DeclaredSettings.apply(CONFIG, handlers), handlers, path -> false);
+        return PoolShare.of(size, DeclaredSettings.apply(CONFIG, handlers), handlers, _ -> false);
     }
 }

@@ -59,7 +59,7 @@ class ProxiedHandlersTest {
         run(
                 stack,
                 runner -> runner.withBean(CommandHandler.class, () -> (CommandHandler) factory.getProxy()),
-                (tailrace, testing) ->
+                (_, testing) ->
                         assertThat(testing.run(Command.of("calling")).error()).isEmpty());
         assertThat(advised).containsExactly("handle", "handle,call", "call");
         assertThat(warnings).isEmpty();
@@ -71,7 +71,7 @@ class ProxiedHandlersTest {
         run(
                 stack,
                 runner -> runner.withBean(CommandHandler.class, () -> bean),
-                (tailrace, testing) -> assertDead(testing.run(Command.of("calling")), "advised"));
+                (_, testing) -> assertDead(testing.run(Command.of("calling")), "advised"));
         assertThat(warnings).isEmpty();
     }
 
@@ -98,7 +98,7 @@ class ProxiedHandlersTest {
         run(
                 stack,
                 runner -> runner.withBean(CommandHandler.class, () -> bean),
-                (tailrace, testing) -> assertDead(testing.run(Command.of("both").json("1")), "reached"));
+                (_, testing) -> assertDead(testing.run(Command.of("both").json("1")), "reached"));
         assertThat(warnings).singleElement().asString().contains("Both.call: its advice does not apply");
     }
 
@@ -119,7 +119,7 @@ class ProxiedHandlersTest {
                 stack,
                 runner ->
                         runner.withBean(CommandHandler.class, () -> bean).withBean(RunInterceptor.class, () -> noting),
-                (tailrace, testing) -> assertThat(
+                (_, testing) -> assertThat(
                                 testing.run(Command.of("calling")).error().orElseThrow())
                         .contains("Calling returned null"));
         assertThat(seen).singleElement().isSameAs(bean);
@@ -127,7 +127,7 @@ class ProxiedHandlersTest {
 
     @SuppressWarnings("NullAway") // Faulty advice returns null.
     private static CommandHandler answering(CommandHandler target, String method, @Nullable Result answer) {
-        var advisor = new NameMatchMethodPointcutAdvisor((MethodInterceptor) call -> answer);
+        var advisor = new NameMatchMethodPointcutAdvisor((MethodInterceptor) _ -> answer);
         advisor.setMappedName(method);
         var factory = new ProxyFactory(target);
         factory.addAdvisor(advisor);

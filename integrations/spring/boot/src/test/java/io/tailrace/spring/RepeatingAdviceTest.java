@@ -85,7 +85,7 @@ class RepeatingAdviceTest {
         /** Has advice of the application's own, which repeats for a result, and lies on a second proxy. */
         @Bean
         EventHandler own(Work work) {
-            EventHandler target = EventHandler.of("billing", "shop.own", Map.class, (payload, event) -> {
+            EventHandler target = EventHandler.of("billing", "shop.own", Map.class, (_, _) -> {
                 work.save();
                 return CALLS.incrementAndGet() == 1 ? Result.failure("flaky") : Result.success();
             });
@@ -135,7 +135,7 @@ class RepeatingAdviceTest {
 
         @Bean
         PayloadWriter writer() {
-            return payload -> "{\"step\":0}";
+            return _ -> "{\"step\":0}";
         }
 
         @Bean
@@ -149,7 +149,7 @@ class RepeatingAdviceTest {
     record Noted(int step) {}
 
     private static EventHandler twice(String name, Runnable body, MethodInterceptor inner) {
-        var factory = new ProxyFactory(EventHandler.of("billing", name, Map.class, (payload, event) -> {
+        var factory = new ProxyFactory(EventHandler.of("billing", name, Map.class, (_, _) -> {
             body.run();
             return Result.success();
         }));
@@ -273,7 +273,7 @@ class RepeatingAdviceTest {
                     CALLS.set(0);
                     new TransactionTemplate(context.getBean(JpaTransactionManager.class))
                             .executeWithoutResult(
-                                    status -> context.getBean(Work.class).saved());
+                                    _ -> context.getBean(Work.class).saved());
                     assertThat(CALLS).as("the application's own call").hasValue(2);
                 });
     }

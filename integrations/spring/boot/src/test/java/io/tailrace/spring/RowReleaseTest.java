@@ -156,7 +156,7 @@ class RowReleaseTest {
     void keepsARowOfAnUnknownManagerOrProvider() throws SQLException {
         assertKept(new JdbcTransactionManager(source) {}, () -> {}, "does not know");
         assertKept(new JpaTransactionManager(factory) {}, () -> {}, "does not know");
-        EntityManagerFactory other = proxy(EntityManagerFactory.class, (method, arguments) -> {
+        EntityManagerFactory other = proxy(EntityManagerFactory.class, (_, _) -> {
             EntityManager session = factory.createEntityManager();
             return proxy(EntityManager.class, (called, given) -> called.invoke(session, given));
         });
@@ -171,9 +171,9 @@ class RowReleaseTest {
     @SuppressWarnings("serial")
     void keepsARowWithCallbacksOfHibernate() throws SQLException {
         assertKept(jpa(), () -> session().addEventListeners(new SessionEventListener() {}), "SessionEventListener");
-        Synchronization synchronization = proxy(Synchronization.class, (method, arguments) -> null);
+        Synchronization synchronization = proxy(Synchronization.class, (_, _) -> null);
         assertKept(jpa(), () -> session().getTransaction().registerSynchronization(synchronization), "own Transaction");
-        TransactionObserver observer = proxy(TransactionObserver.class, (method, arguments) -> null);
+        TransactionObserver observer = proxy(TransactionObserver.class, (_, _) -> null);
         assertKept(jpa(), () -> session().getTransactionCoordinator().addObserver(observer), "own Transaction");
         assertKept(jpa(), () -> entities.createQuery("DELETE FROM stock").executeUpdate(), "work left");
         try (var intercepted = factory(Map.of("hibernate.session_factory.interceptor", new Interceptor() {}))) {

@@ -152,7 +152,7 @@ class RunContextTest {
         application.run(context -> assertThat(context).getFailure().hasMessageContaining("TenantHolder"));
 
         // The class of a proxy is outside Tailrace's packages, as an application's class is.
-        RunInterceptor passing = (run, next) -> next.proceed();
+        RunInterceptor passing = (_, next) -> next.proceed();
         Object own = new ProxyFactory(passing).getProxy();
         for (ApplicationContextRunner correct : List.of(
                 application.withPropertyValues("tailrace.parts="),
@@ -249,7 +249,7 @@ class RunContextTest {
     static class Sales {
         @Bean
         EventHandler sold(Billing billing) {
-            return EventHandler.of("billing", "shop.sold", Paid.class, (paid, event) -> billing.bill(paid));
+            return EventHandler.of("billing", "shop.sold", Paid.class, (paid, _) -> billing.bill(paid));
         }
     }
 

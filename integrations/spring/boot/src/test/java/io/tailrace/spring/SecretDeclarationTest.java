@@ -27,7 +27,7 @@ class SecretDeclarationTest {
     void storesItsPathsAtTheStart(Stack stack) throws Exception {
         TailraceTemplateTest.migrate(stack);
 
-        writer(stack).run(context -> assertThat(stored(stack)).containsExactly("event sales.* card"));
+        writer(stack).run(_ -> assertThat(stored(stack)).containsExactly("event sales.* card"));
     }
 
     @Test
@@ -39,7 +39,7 @@ class SecretDeclarationTest {
 
             new TransactionTemplate(context.getBean(PlatformTransactionManager.class))
                     .executeWithoutResult(
-                            status -> context.getBean(TailraceTemplate.class).publish(Event.of("sales.sold")));
+                            _ -> context.getBean(TailraceTemplate.class).publish(Event.of("sales.sold")));
 
             assertThat(stored(stack)).containsExactly("event sales.* card");
         });

@@ -206,7 +206,7 @@ class SpringBacklogTest {
             List<Row> now =
                     rows(6, n -> new Row(Action.NOTHING, "order", n == 2 ? "south" : "north", n == 4 ? "bob" : "ada"));
             regrow(Kind.COMMAND);
-            queue(Kind.COMMAND, "job.shared", rows(6, n -> Row.of(Action.NOTHING)));
+            queue(Kind.COMMAND, "job.shared", rows(6, _ -> Row.of(Action.NOTHING)));
             jdbc.update("UPDATE tailrace.internal_command SET tenant_id = 'south' WHERE id = ?", rowId(2));
             jdbc.update("UPDATE tailrace.internal_command SET user_id = 'bob' WHERE id = ?", rowId(4));
 
@@ -274,7 +274,7 @@ class SpringBacklogTest {
         /** A failure makes the executor's groups smaller, and each commit larger. */
         private void regrow(Kind kind) {
             repeatUntil(() -> {
-                List<Stored> effects = drain(kind, "job.shared", rows(20, n -> Row.of(Action.NOTHING)));
+                List<Stored> effects = drain(kind, "job.shared", rows(20, _ -> Row.of(Action.NOTHING)));
                 assertThat(effects).map(Stored::id).isEqualTo(ids(20));
                 return transactions(effects) <= 7;
             });
@@ -314,7 +314,7 @@ class SpringBacklogTest {
             assertThat(jobs.runs).map(Run::entities).containsOnly(0);
             return jdbc.query(
                     "SELECT id, tenant, checkout, xid, flush FROM effect ORDER BY seq",
-                    (row, n) -> new Stored(
+                    (row, _) -> new Stored(
                             row.getInt(1), row.getString(2), row.getString(3), row.getString(4), row.getString(5)));
         }
 

@@ -54,7 +54,7 @@ class TailraceTemplateTest {
             context.register(Application.class);
             context.registerBean(
                     CommandHandler.class,
-                    () -> CommandHandler.of("send-reminder", String.class, (payload, command) -> Result.success()));
+                    () -> CommandHandler.of("send-reminder", String.class, (_, _) -> Result.success()));
             context.refresh();
             assertThat(context.getBean(Handlers.class).names()).containsExactly("send-reminder");
             assertThat(context.getBean(Handlers.class).transactions()).containsInstanceOf(SpringTransactions.class);
@@ -91,8 +91,7 @@ class TailraceTemplateTest {
                 SecurityContextHolder.getContext()
                         .setAuthentication(new TestingAuthenticationToken(text, "", authorities));
                 var id = new TransactionTemplate(manager)
-                        .execute(status ->
-                                context.getBean(TailraceTemplate.class).publish(EVENT));
+                        .execute(_ -> context.getBean(TailraceTemplate.class).publish(EVENT));
                 assertThat(new JdbcTemplate(source)
                                 .queryForObject(
                                         "SELECT user_roles FROM tailrace.outbox WHERE id = ? AND user_id IS NULL",
@@ -115,7 +114,7 @@ class TailraceTemplateTest {
                     new TailraceTemplate(TailraceClient.create(), source, new DataSourceTransactionManager(source));
             assertThatThrownBy(() -> tailrace.publish(EVENT)).hasMessageContaining("@Transactional");
             var other = new DataSourceTransactionManager(new SingleConnectionDataSource(second, true));
-            new TransactionTemplate(other).executeWithoutResult(status -> {
+            new TransactionTemplate(other).executeWithoutResult(_ -> {
                 assertThatThrownBy(() -> tailrace.publish(EVENT)).hasMessageContaining("@Transactional");
                 // A query binds a connection that the other manager never commits.
                 new JdbcTemplate(source).execute("SELECT 1");

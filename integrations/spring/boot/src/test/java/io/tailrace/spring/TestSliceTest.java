@@ -243,7 +243,7 @@ class TestSliceTest {
                     JpaTransactionManager manager, EntityManager entities, TailraceTemplate tailrace, Clock clock) {
                 Event saved =
                         Event.of("shop.saved").header("started", clock.instant().toString());
-                return CommandHandler.of("save", Integer.class, (id, command) -> {
+                return CommandHandler.of("save", Integer.class, (id, _) -> {
                     tailrace.publishAll(List.of(saved));
                     entities.persist(new Effect(id));
                     if (id == 13) {

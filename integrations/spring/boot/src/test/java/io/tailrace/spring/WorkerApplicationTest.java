@@ -137,7 +137,7 @@ class WorkerApplicationTest {
         stack.execute("INSERT INTO tailrace.internal_command (command_name) VALUES ('slow')");
         try (var context = start(
                         stack,
-                        any -> {},
+                        _ -> {},
                         "tailrace.router.state-directory=" + state,
                         "spring.lifecycle.timeout-per-shutdown-phase=2m");
                 var pipeline = Tailrace.builder(context.getBean(TailraceConfig.class))
@@ -155,7 +155,7 @@ class WorkerApplicationTest {
     void aRefusedStartNamesAllProblemsAndCreatesNoTopic(Stack stack) throws Exception {
         assertThatThrownBy(() -> start(
                                 stack,
-                                context -> {},
+                                _ -> {},
                                 "tailrace.executor.workers=10",
                                 "tailrace.kafka.properties.security.protocol=TLS")
                         .close())
@@ -192,7 +192,7 @@ class WorkerApplicationTest {
         return new SpringApplicationBuilder(Worker.class)
                 .web(WebApplicationType.NONE)
                 .initializers(context -> context.getBeanFactory()
-                        .registerSingleton("runner", (ApplicationRunner) arguments -> runner.accept(context)))
+                        .registerSingleton("runner", (ApplicationRunner) _ -> runner.accept(context)))
                 .properties(
                         "tailrace.namespace=" + stack.namespace(),
                         "tailrace.topics.partitions=1",

@@ -42,9 +42,7 @@ final class EventConverter {
 
     /** Routes by {@code @Externalized} alone. */
     private static final EventExternalizationConfiguration ANNOTATIONS =
-            EventExternalizationConfiguration.externalizing()
-                    .select(event -> true)
-                    .build();
+            EventExternalizationConfiguration.externalizing().select(_ -> true).build();
 
     private final EventExternalizationConfiguration configuration;
     private final EventSerializer serializer;
@@ -93,7 +91,7 @@ final class EventConverter {
     }
 
     private void warnIfShared(String name, Class<?> type) {
-        Set<String> types = typesByDerivedName.get(name, any -> ConcurrentHashMap.newKeySet());
+        Set<String> types = typesByDerivedName.get(name, _ -> ConcurrentHashMap.newKeySet());
         if (types.add(type.getName()) && types.size() > 1) {
             LOG.warn(
                     "The classes {} all get the event name {}, so consumers cannot tell their events apart."

@@ -77,14 +77,14 @@ class EventConverterTest {
         var target = RoutingTarget.forTarget("#{@topic}");
         assertThat(convert(route(target.withoutKey()))).isEqualTo(EXPECTED);
         assertThat(convert(route(target.andKey("")))).isEqualTo(EXPECTED);
-        assertThat(convert(tax().headers(event -> Collections.singletonMap("region", null))))
+        assertThat(convert(tax().headers(_ -> Collections.singletonMap("region", null))))
                 .isEqualTo(EXPECTED);
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"#{6 * 7}", "a#{@topic}", "#{"})
     void computedKeysStayText(String key) {
-        assertThat(convert(tax().routeKey(VATRateChanged.class, event -> key))).isEqualTo(EXPECTED.key(key));
+        assertThat(convert(tax().routeKey(VATRateChanged.class, _ -> key))).isEqualTo(EXPECTED.key(key));
         assertThat(convert(route(RoutingTarget.forTarget("#{@topic}").andKey(key))))
                 .isEqualTo(EXPECTED.key(key));
     }
@@ -100,9 +100,9 @@ class EventConverterTest {
     void evaluatesAnnotationOfMappedEventOnce() {
         Router router = EventExternalizationConfiguration.externalizing().selectByType(VATRateChanged.class);
         Mapped keyed = new Mapped("#{1}");
-        assertThat(convert(router.mapping(event -> keyed).routeMapped()))
+        assertThat(convert(router.mapping(_ -> keyed).routeMapped()))
                 .isEqualTo(Event.of("tax.mapped").json("0").key("#{1}"));
-        assertThat(convert(router.mapping(event -> new Mapped(null)).routeMapped()))
+        assertThat(convert(router.mapping(_ -> new Mapped(null)).routeMapped()))
                 .isEqualTo(Event.of("tax.mapped").json("0"));
     }
 
@@ -113,7 +113,7 @@ class EventConverterTest {
                 .setHeader("kafka_messageKey", "books")
                 .setHeader("region", new byte[] {'e', 'u'})
                 .build();
-        assertThat(convert(tax().mapping(event -> message)))
+        assertThat(convert(tax().mapping(_ -> message)))
                 .isEqualTo(Event.of("tax.reduced")
                         .key("books")
                         .header("region", "eu")
@@ -124,7 +124,7 @@ class EventConverterTest {
     void messageWithOnlyAPartitionKeepsItsOrder() {
         var message =
                 MessageBuilder.withPayload(19).setHeader("kafka_partitionId", 3).build();
-        assertThat(convert(tax().mapping(event -> message)))
+        assertThat(convert(tax().mapping(_ -> message)))
                 .isEqualTo(EXPECTED.key("tax-3").header("kafka_partitionId", "3"));
     }
 
@@ -141,8 +141,8 @@ class EventConverterTest {
     @Test
     void warnsOnceOfTwoClassesThatGetOneName() {
         var all = EventExternalizationConfiguration.externalizing()
-                .select(event -> true)
-                .mapping(event -> 1)
+                .select(_ -> true)
+                .mapping(_ -> 1)
                 .build();
         var converter = new EventConverter(all, new IdentitySerializer(), new StaticListableBeanFactory());
         Logger logger = (Logger) LoggerFactory.getLogger(EventConverter.class);
@@ -165,9 +165,8 @@ class EventConverterTest {
     @Test
     void acceptsBinaryPayloadButNoBinaryHeader() {
         byte[] bytes = {-1};
-        assertThat(convert(tax().mapping(event -> bytes)))
-                .isEqualTo(EXPECTED.binary(bytes, "application/octet-stream"));
-        assertThatThrownBy(() -> convert(tax().headers(event -> Map.<String, Object>of("digest", bytes))))
+        assertThat(convert(tax().mapping(_ -> bytes))).isEqualTo(EXPECTED.binary(bytes, "application/octet-stream"));
+        assertThatThrownBy(() -> convert(tax().headers(_ -> Map.<String, Object>of("digest", bytes))))
                 .hasMessageContainingAll("digest", "Base64");
     }
 
@@ -179,7 +178,7 @@ class EventConverterTest {
         return EventExternalizationConfiguration.externalizing()
                 .selectByType(VATRateChanged.class)
                 .mapping(VATRateChanged.class, VATRateChanged::rate)
-                .route(VATRateChanged.class, event -> target);
+                .route(VATRateChanged.class, _ -> target);
     }
 
     private static Event convert(Router router) {

@@ -84,7 +84,7 @@ class OutboxListenerTest {
     @Test
     void writesSelectedEventsOnlyInPublishersTransaction(Stack stack) throws Exception {
         var multicaster = new SimpleApplicationEventMulticaster();
-        multicaster.setTaskExecutor(neverRun -> {});
+        multicaster.setTaskExecutor(_ -> {});
         withDatabase(stack)
                 .withBean("applicationEventMulticaster", SimpleApplicationEventMulticaster.class, () -> multicaster)
                 .run(context -> {
@@ -95,8 +95,7 @@ class OutboxListenerTest {
                         context.publishEvent(new OrderCompleted("o-2"));
                         status.setRollbackOnly();
                     });
-                    transaction(context)
-                            .executeWithoutResult(status -> context.publishEvent(new OrderCompleted("o-3")));
+                    transaction(context).executeWithoutResult(_ -> context.publishEvent(new OrderCompleted("o-3")));
                     assertThat(rows(context, "event_name, ordering_key, payload"))
                             .containsExactly("orders.order-completed o-3 {\"id\":\"o-3\"}");
                 });
@@ -104,13 +103,12 @@ class OutboxListenerTest {
 
     @Test
     void writesCauseBeforeEffectAndIgnoresLifecycleEvents(Stack stack) throws Exception {
-        var all = EventExternalizationConfiguration.externalizing().select(event -> true);
+        var all = EventExternalizationConfiguration.externalizing().select(_ -> true);
         withDatabase(stack)
                 .withBean(EventExternalizationConfiguration.class, all::build)
                 .withBean(Shipping.class)
                 .run(context -> {
-                    transaction(context)
-                            .executeWithoutResult(status -> context.publishEvent(new OrderCompleted("o-1")));
+                    transaction(context).executeWithoutResult(_ -> context.publishEvent(new OrderCompleted("o-1")));
                     assertThat(rows(context, "event_name, ordering_key"))
                             .containsExactly("orders.order-completed o-1", "orders.order-shipped");
                 });
@@ -118,11 +116,11 @@ class OutboxListenerTest {
 
     @Test
     void writesAnEventOfAPackageThatBeginsLikeSpringsAndOneWithATypedSupertype(Stack stack) throws Exception {
-        var all = EventExternalizationConfiguration.externalizing().select(event -> true);
+        var all = EventExternalizationConfiguration.externalizing().select(_ -> true);
         withDatabase(stack)
                 .withBean(EventExternalizationConfiguration.class, all::build)
                 .run(context -> {
-                    transaction(context).executeWithoutResult(status -> {
+                    transaction(context).executeWithoutResult(_ -> {
                         context.publishEvent(new VisitBooked("v-1"));
                         context.publishEvent(new OrderPaid("o-1"));
                     });
@@ -135,11 +133,11 @@ class OutboxListenerTest {
         @Externalized("audit")
         record Misnamed() {}
         var multicaster = new SimpleApplicationEventMulticaster();
-        multicaster.setErrorHandler(swallowed -> {});
+        multicaster.setErrorHandler(_ -> {});
         withDatabase(stack)
                 .withBean("applicationEventMulticaster", SimpleApplicationEventMulticaster.class, () -> multicaster)
-                .run(context -> assertThatThrownBy(() -> transaction(context)
-                                .executeWithoutResult(status -> context.publishEvent(new Misnamed())))
+                .run(context -> assertThatThrownBy(() ->
+                                transaction(context).executeWithoutResult(_ -> context.publishEvent(new Misnamed())))
                         .hasMessageContainingAll("cannot commit", "no valid event name"));
     }
 
@@ -159,7 +157,7 @@ class OutboxListenerTest {
             };
             assertThatThrownBy(() -> transaction(context)
                             .executeWithoutResult(
-                                    status -> TransactionSynchronizationManager.registerSynchronization(callbacks)))
+                                    _ -> TransactionSynchronizationManager.registerSynchronization(callbacks)))
                     .hasMessageContaining("already ended");
             assertThat(rows(context, "ordering_key")).containsExactly("before");
         });
@@ -194,13 +192,13 @@ class OutboxListenerTest {
         @Bean
         EventExternalizerModuleListener externalizer(EventExternalizationConfiguration configuration) {
             return new EventExternalizerModuleListener(
-                    configuration, (first, second) -> CompletableFuture.completedFuture("sent"));
+                    configuration, (_, _) -> CompletableFuture.completedFuture("sent"));
         }
     }
 
     @Test
     void missingModeAlsoRefusesAnEventOfAPackageThatBeginsLikeSprings() {
-        var all = EventExternalizationConfiguration.externalizing().select(event -> true);
+        var all = EventExternalizationConfiguration.externalizing().select(_ -> true);
         withoutMode
                 .withBean(EventExternalizationConfiguration.class, all::build)
                 .run(context -> assertThatThrownBy(() -> context.publishEvent(new VisitBooked("v-1")))
@@ -242,6 +240,6 @@ class OutboxListenerTest {
         return new JdbcTemplate(context.getBean(DataSource.class))
                 .query(
                         "SELECT concat_ws(' ', " + columns + ") FROM tailrace.outbox ORDER BY ctid",
-                        (row, number) -> row.getString(1));
+                        (row, _) -> row.getString(1));
     }
 }

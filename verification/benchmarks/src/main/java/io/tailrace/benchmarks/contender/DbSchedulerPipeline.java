@@ -42,7 +42,7 @@ final class DbSchedulerPipeline implements ContenderPipeline {
         List<Task<?>> tasks = new ArrayList<>();
         tasks.add(task(CommandWork.NAME, instance -> run(instance, noise)));
         noise.ifPresent(noisy -> {
-            tasks.add(task(Noise.HANGING, instance -> noisy.hang()));
+            tasks.add(task(Noise.HANGING, _ -> noisy.hang()));
             tasks.add(task(Noise.WEBHOOK, instance -> noisy.post(instance.getData())));
         });
         this.scheduler = Scheduler.create(pool, tasks)
@@ -75,7 +75,7 @@ final class DbSchedulerPipeline implements ContenderPipeline {
     private static OneTimeTask<byte[]> task(String name, Consumer<TaskInstance<byte[]>> body) {
         return Tasks.oneTime(name, byte[].class)
                 .onFailure(new FailureHandler.OnFailureRetryLater<>(RETRY_DELAY))
-                .execute((instance, context) -> body.accept(instance));
+                .execute((instance, _) -> body.accept(instance));
     }
 
     private void run(TaskInstance<byte[]> instance, Optional<Noise> noise) {

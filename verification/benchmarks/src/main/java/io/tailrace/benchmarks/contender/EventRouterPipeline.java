@@ -38,7 +38,7 @@ final class EventRouterPipeline implements ContenderPipeline {
         this.debezium = DebeziumEngine.create(KeyValueHeaderChangeEventFormat.of(
                         JsonByteArray.class, JsonByteArray.class, JsonByteArray.class))
                 .using(settings(servers, database, overrides))
-                .using((success, message, error) ->
+                .using((_, message, error) ->
                         threads.fail(new IllegalStateException("Debezium stopped: " + message, error)))
                 .notifying(this::handle)
                 .build();

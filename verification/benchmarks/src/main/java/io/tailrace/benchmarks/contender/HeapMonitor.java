@@ -27,7 +27,7 @@ public final class HeapMonitor {
     public HeapMonitor() {
         for (GarbageCollectorMXBean collector : ManagementFactory.getGarbageCollectorMXBeans()) {
             ((NotificationEmitter) collector)
-                    .addNotificationListener((notification, handback) -> onCollection(notification), null, null);
+                    .addNotificationListener((notification, _) -> onCollection(notification), null, null);
         }
     }
 

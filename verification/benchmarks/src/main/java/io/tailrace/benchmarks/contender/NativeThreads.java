@@ -31,7 +31,7 @@ final class NativeThreads {
             for (Path task : tasks.toList()) {
                 add(task, nanos);
             }
-        } catch (IOException e) {
+        } catch (IOException _) {
             return Map.of();
         }
         return nanos;
@@ -41,7 +41,7 @@ final class NativeThreads {
     static long exitedChildrenNanos(long pid) {
         try {
             return nanos(Files.readString(Path.of("/proc/" + pid + "/stat")), USER_TIME_INDEX + 2);
-        } catch (IOException e) {
+        } catch (IOException _) {
             return 0;
         }
     }
@@ -60,7 +60,7 @@ final class NativeThreads {
             if (!kind.isEmpty()) {
                 nanos.merge(kind, nanos(stat, USER_TIME_INDEX), Long::sum);
             }
-        } catch (IOException e) {
+        } catch (IOException _) {
             // The thread ended after it was listed.
         }
     }

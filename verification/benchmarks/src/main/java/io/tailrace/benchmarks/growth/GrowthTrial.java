@@ -157,7 +157,7 @@ final class GrowthTrial {
     }
 
     void put(String name, String column, double figure) {
-        figures.computeIfAbsent(name, any -> new LinkedHashMap<>()).put(column, figure);
+        figures.computeIfAbsent(name, _ -> new LinkedHashMap<>()).put(column, figure);
     }
 
     private static double ownMillis(CpuTimes times) {

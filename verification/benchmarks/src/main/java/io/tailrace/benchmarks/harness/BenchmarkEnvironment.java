@@ -41,7 +41,7 @@ public final class BenchmarkEnvironment implements AutoCloseable {
 
     /** Starts one broker or three, and returns their addresses. The first is also the only controller. */
     String startBrokers(int count) {
-        return startBrokers(count, builder -> {});
+        return startBrokers(count, _ -> {});
     }
 
     /** @param addition adds settings to each broker in turn */

@@ -70,6 +70,6 @@ public final class BrokerCounters implements MetricsReporter {
     }
 
     private Set<KafkaMetric> ofThisBroker() {
-        return BY_BROKER.computeIfAbsent(broker, any -> ConcurrentHashMap.newKeySet());
+        return BY_BROKER.computeIfAbsent(broker, _ -> ConcurrentHashMap.newKeySet());
     }
 }

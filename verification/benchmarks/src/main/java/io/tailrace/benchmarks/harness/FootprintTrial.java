@@ -159,7 +159,7 @@ public final class FootprintTrial {
     }
 
     private static Map<String, Double> ratesByType(List<Request> requests, double seconds) {
-        return requests.stream().collect(groupingBy(Request::type, TreeMap::new, summingDouble(any -> 1 / seconds)));
+        return requests.stream().collect(groupingBy(Request::type, TreeMap::new, summingDouble(_ -> 1 / seconds)));
     }
 
     private static String withoutNumbers(String clientId) {

@@ -202,7 +202,7 @@ public final class InsertTrial {
     private long backendCpuNanos() {
         try {
             return Long.parseLong(Files.readString(backendTimes).split(" ", 2)[0]);
-        } catch (IOException e) {
+        } catch (IOException _) {
             return 0;
         }
     }

@@ -156,7 +156,7 @@ public final class OrdinaryService {
             request.setReadTimeout(10_000);
             try {
                 return request.getResponseCode() == HttpURLConnection.HTTP_OK;
-            } catch (IOException e) {
+            } catch (IOException _) {
                 // The part does not listen yet.
                 return false;
             } finally {

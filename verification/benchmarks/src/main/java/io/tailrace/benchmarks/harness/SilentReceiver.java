@@ -15,7 +15,7 @@ final class SilentReceiver implements AutoCloseable {
     SilentReceiver() throws IOException {
         server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         // An exchange stays open after its handler has returned.
-        server.createContext("/", exchange -> requests.incrementAndGet());
+        server.createContext("/", _ -> requests.incrementAndGet());
         server.start();
     }
 

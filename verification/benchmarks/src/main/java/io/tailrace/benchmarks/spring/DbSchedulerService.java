@@ -64,7 +64,7 @@ public final class DbSchedulerService implements ContenderPipeline {
 
         @Bean
         Task<Order> sendReminder(Effects effects) {
-            return Tasks.oneTime("send-reminder", Order.class).execute((instance, context) -> {
+            return Tasks.oneTime("send-reminder", Order.class).execute((instance, _) -> {
                 // The instance is named key/number.
                 String id = instance.getId();
                 effects.write(instance.getData(), id.substring(0, id.lastIndexOf('/')));

@@ -20,7 +20,7 @@ class WebhookReceiverTest {
 
     @Test
     void plainClientPostsEachNumberOnce() throws IOException {
-        try (WebhookReceiver receiver = new WebhookReceiver((number, micros) -> arrived.add(number));
+        try (WebhookReceiver receiver = new WebhookReceiver((number, _) -> arrived.add(number));
                 HttpClientPipeline client = new HttpClientPipeline(receiver.port(), Map.of())) {
             client.post(95, 125, "{\"number\":\"~0000000000~\"}");
             await().atMost(TIMEOUT).until(() -> arrived.size() >= 30);

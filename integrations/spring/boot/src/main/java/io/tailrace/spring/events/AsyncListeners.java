@@ -35,7 +35,7 @@ public final class AsyncListeners {
     private AsyncListeners() {}
 
     static void register(String name, String listenerId) {
-        BY_NAME.computeIfAbsent(name, any -> new AsyncListeners()).methods.add(listenerId);
+        BY_NAME.computeIfAbsent(name, _ -> new AsyncListeners()).methods.add(listenerId);
     }
 
     static void published(Publication publication) {

@@ -86,13 +86,13 @@ public final class Forwarding implements OutboxHook.Observer {
     /** Returns what takes the write back. */
     static Runnable written(Object typed) {
         AtomicBoolean unpaired = new AtomicBoolean(!mayBeConstant(typed));
-        WRITTEN.merge(typed, unpaired, (earlier, later) -> later);
+        WRITTEN.merge(typed, unpaired, (_, later) -> later);
         return () -> unpaired.set(false);
     }
 
     /** Lets an event that is built by hand around this very text count as the object. */
     public static void converted(Object payload, String json) {
-        PUBLISHED.get(payload).ifPresent(found -> PUBLISHED.merge(json, found, (earlier, later) -> later));
+        PUBLISHED.get(payload).ifPresent(found -> PUBLISHED.merge(json, found, (_, later) -> later));
     }
 
     /** Returns false for an object that has its row. A handler that passes its event on would otherwise get it for ever. */

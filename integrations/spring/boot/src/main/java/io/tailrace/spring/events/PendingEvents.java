@@ -174,14 +174,14 @@ public final class PendingEvents implements TransactionSynchronization {
         Entry entry = new Entry(entries.size(), publication, event, origin, target);
         entries.put(publication, entry);
         unwrittenOf(publication.key).add(entry);
-        publications.computeIfAbsent(digest, any -> new ArrayDeque<>(1)).add(publication);
+        publications.computeIfAbsent(digest, _ -> new ArrayDeque<>(1)).add(publication);
         undoLog.push(publication::rollBack);
         Forwarding.published(Objects.requireNonNull(view.source()), publication);
         if (hasListeners) {
             Deliveries.begin(publication);
             AsyncListeners.published(publication);
             sqlWrites
-                    .computeIfAbsent(target, any -> new SqlWrites(target.jdbc(), undoLog::push))
+                    .computeIfAbsent(target, _ -> new SqlWrites(target.jdbc(), undoLog::push))
                     .watch(publication, Objects.requireNonNull(view.json()));
         }
     }
@@ -327,11 +327,11 @@ public final class PendingEvents implements TransactionSynchronization {
     }
 
     private NavigableSet<Entry> unwrittenOf(Optional<String> key) {
-        return unwrittenByKey.computeIfAbsent(key, any -> new TreeSet<>(IN_ORDER));
+        return unwrittenByKey.computeIfAbsent(key, _ -> new TreeSet<>(IN_ORDER));
     }
 
     private void rememberWrite(UUID digest, Optional<String> tenant) {
-        tenantsOfWrites.computeIfAbsent(digest, any -> new ArrayList<>(1)).add(tenant);
+        tenantsOfWrites.computeIfAbsent(digest, _ -> new ArrayList<>(1)).add(tenant);
         rememberedWrites++;
     }
 

@@ -71,7 +71,7 @@ final class SqlWrites {
             if (!(e.getCause() instanceof SQLException cause && IN_FAILED_TRANSACTION.equals(cause.getSQLState()))) {
                 throw e;
             }
-        } catch (TransactionTimedOutException ignored) {
+        } catch (TransactionTimedOutException _) {
             // Spring has marked the transaction for rollback.
         }
     }

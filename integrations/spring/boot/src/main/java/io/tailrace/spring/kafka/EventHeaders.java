@@ -50,7 +50,7 @@ final class EventHeaders extends SimpleKafkaHeaderMapper {
             return name.version(text(record, HeaderName.CE_EVENTVERSION).stream()
                     .mapToInt(Integer::parseInt)
                     .findFirst());
-        } catch (NumberFormatException e) {
+        } catch (NumberFormatException _) {
             return OptionalInt.empty();
         }
     }

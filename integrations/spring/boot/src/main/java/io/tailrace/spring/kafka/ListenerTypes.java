@@ -81,7 +81,7 @@ final class ListenerTypes {
         }
         for (Class<?> event : events) {
             RowType type = RowType.ofEvent(event);
-            if (byName.computeIfAbsent(type.name(), name -> new HashMap<>()).put(type.version(), event) != null) {
+            if (byName.computeIfAbsent(type.name(), _ -> new HashMap<>()).put(type.version(), event) != null) {
                 throw new StartRefused(
                         "%s takes version %d of %s, as another method of its listener does. Keep one of them"
                                 .formatted(label, type.version(), type.name()));

@@ -34,7 +34,7 @@ public class TailraceKafkaAutoConfiguration {
     /** Spring Kafka finds a listener only when its bean is created, so a lazy one would never read an event. */
     @Bean
     static LazyInitializationExcludeFilter tailraceEagerListeners() {
-        return (name, definition, type) -> hasTypedListener(type);
+        return (_, _, type) -> hasTypedListener(type);
     }
 
     private static boolean hasTypedListener(Class<?> type) {

@@ -234,7 +234,7 @@ public final class SpringSettings {
         return settings.stream()
                 .filter(setting -> PropertyNames.uniform(setting.key().replaceFirst("\\.\\d+$", ""))
                         .equals(PropertyNames.uniform(key)))
-                .reduce((earlier, later) -> later)
+                .reduce((_, later) -> later)
                 .map(setting -> setting.property().place())
                 .orElse("");
     }

@@ -56,7 +56,7 @@ final class TestSession implements OrmSession, TestTransactions {
     /** Returns a connection that delegates to the transaction of whichever test is running. */
     Connection connection() {
         return (Connection) Proxy.newProxyInstance(
-                TestSession.class.getClassLoader(), new Class<?>[] {Connection.class}, (proxy, method, arguments) -> {
+                TestSession.class.getClassLoader(), new Class<?>[] {Connection.class}, (_, method, arguments) -> {
                     try {
                         return method.invoke(target(), arguments);
                     } catch (InvocationTargetException e) {

@@ -80,11 +80,11 @@ final class SpanHandler implements TracingObservationHandler<SpanHandler.SpecCon
         }
         TraceContext ids = span.context();
         Map<String, String> headers = new HashMap<>();
-        propagator.inject(ids, headers, (carrier, name, value) -> headers.put(name, value));
+        propagator.inject(ids, headers, (_, name, value) -> headers.put(name, value));
         // B3 trace ids may have only 64 bits.
         String traceparent = headers.computeIfAbsent(
                 W3cContext.TRACEPARENT,
-                absent -> "00-%32s-%s-%s"
+                _ -> "00-%32s-%s-%s"
                         .formatted(ids.traceId(), ids.spanId(), Boolean.TRUE.equals(ids.sampled()) ? "01" : "00")
                         .replace(' ', '0'));
         return W3cContext.parse(traceparent, headers.get(W3cContext.TRACESTATE));
@@ -100,7 +100,7 @@ final class SpanHandler implements TracingObservationHandler<SpanHandler.SpecCon
         // The propagator's fields do not tell what it reads, because they include what it only writes.
         Set<String> read = new HashSet<>();
         Map<String, String> headers = stored.headers();
-        Span.Builder extracted = propagator.extract(headers, (carrier, name) -> {
+        Span.Builder extracted = propagator.extract(headers, (_, name) -> {
             read.add(name);
             return headers.get(name);
         });

@@ -72,7 +72,7 @@ class MetadataTest {
         } else if (!rest.isEmpty()) {
             String child = rest.split("[.\\[]", -1)[1];
             String type = typeOf(key, child, rest.substring(child.length() + 1));
-            records.computeIfAbsent(camelCase(name), any -> new LinkedHashSet<>())
+            records.computeIfAbsent(camelCase(name), _ -> new LinkedHashSet<>())
                     .add(type.replace(SHAPES + "$", "") + " " + StringUtils.uncapitalize(camelCase(child)));
             return SHAPES + "$" + camelCase(name);
         }

@@ -47,7 +47,7 @@ final class Project {
                 }
             }
             return Optional.empty();
-        } catch (URISyntaxException e) {
+        } catch (URISyntaxException _) {
             return Optional.empty();
         }
     }

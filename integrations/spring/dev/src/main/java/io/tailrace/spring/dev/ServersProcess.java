@@ -108,9 +108,9 @@ final class ServersProcess implements AutoCloseable {
             if (!process.waitFor(STOP_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
                 process.destroyForcibly();
             }
-        } catch (IOException e) {
+        } catch (IOException _) {
             process.destroy();
-        } catch (InterruptedException e) {
+        } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
         }
     }
@@ -161,9 +161,9 @@ final class ServersProcess implements AutoCloseable {
             return;
         } catch (ExecutionException e) {
             problem = e.getCause() instanceof IOException cause ? cause.getMessage() : e.toString();
-        } catch (TimeoutException e) {
+        } catch (TimeoutException _) {
             problem = "They were not ready after " + START_TIMEOUT_MINUTES + " minutes; see their log above.";
-        } catch (InterruptedException e) {
+        } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
             problem = "The start was interrupted.";
         }

@@ -42,7 +42,7 @@ class Shop {
     static void place(ApplicationContext context, long order) {
         context.getBean(TransactionTemplate.class)
                 .executeWithoutResult(
-                        status -> context.getBean(TailraceTemplate.class).publish(new OrderPlaced(order)));
+                        _ -> context.getBean(TailraceTemplate.class).publish(new OrderPlaced(order)));
     }
 
     /** Restarts in this JVM with each line of input as its argument, and places the next order. */

@@ -109,7 +109,7 @@ final class DatabaseProperties extends EnumerablePropertySource<GivenProperties>
 
     private String embeddedFor(String replaced, String parametersFrom) {
         // The driver prefers these parameters to a pool's user and TLS settings.
-        return embedded.computeIfAbsent(JdbcUrls.database(replaced), name -> TemporaryLogin.urlOf(TestDatabase.empty()))
+        return embedded.computeIfAbsent(JdbcUrls.database(replaced), _ -> TemporaryLogin.urlOf(TestDatabase.empty()))
                 + "&sslmode=disable"
                 + JdbcUrls.keptParameters(parametersFrom);
     }

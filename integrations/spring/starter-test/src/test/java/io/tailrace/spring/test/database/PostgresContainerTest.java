@@ -68,7 +68,7 @@ class PostgresContainerTest {
     static class Shop {
         @Bean
         CommandHandler invoice(JdbcTemplate jdbc) {
-            return CommandHandler.of("billing.invoice", Integer.class, (order, command) -> {
+            return CommandHandler.of("billing.invoice", Integer.class, (order, _) -> {
                 jdbc.update("INSERT INTO north.invoice VALUES (?)", order);
                 return Result.success();
             });

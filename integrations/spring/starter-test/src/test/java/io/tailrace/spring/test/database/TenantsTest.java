@@ -127,13 +127,13 @@ class TenantsTest {
 
         private void place(String tenant, int id) {
             TENANT.set(tenant);
-            transactions.executeWithoutResult(status ->
-                    tailrace.publish(Event.of("sales.placed").key(tenant).json("{\"id\":" + id + "}")));
+            transactions.executeWithoutResult(
+                    _ -> tailrace.publish(Event.of("sales.placed").key(tenant).json("{\"id\":" + id + "}")));
             TENANT.remove();
         }
 
         private List<Integer> invoices(String tenant) {
-            return jdbc.query("TABLE " + tenant + ".invoice", (row, number) -> row.getInt(1));
+            return jdbc.query("TABLE " + tenant + ".invoice", (row, _) -> row.getInt(1));
         }
     }
 
