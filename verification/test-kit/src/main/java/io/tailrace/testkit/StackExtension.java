@@ -21,7 +21,7 @@ final class StackExtension implements ParameterResolver {
     @Override
     public Stack resolveParameter(ParameterContext parameter, ExtensionContext context) {
         return context.getStore(NAMESPACE)
-                .getOrComputeIfAbsent(Stack.class, _ -> new StackResource(new Stack()), StackResource.class)
+                .computeIfAbsent(Stack.class, _ -> new StackResource(new Stack()), StackResource.class)
                 .stack();
     }
 
