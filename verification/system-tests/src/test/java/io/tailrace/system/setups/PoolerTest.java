@@ -158,7 +158,7 @@ class PoolerTest {
                     .formatted(port, stack.database()));
             pooled.setPassword(password);
         } catch (ExternalPrograms.MissingProgramException e) {
-            Assumptions.abort(e.getMessage());
+            Assumptions.abort(String.valueOf(e.getMessage()));
         }
     }
 
