@@ -1,6 +1,5 @@
 package io.tailrace.system.setups;
 
-import io.tailrace.localservers.LocalPorts;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -27,10 +26,10 @@ final class PgBouncer {
 
     private PgBouncer() {}
 
-    /** Returns the pooler's port. It runs until the programs are closed. */
-    static int start(ExternalPrograms programs, int serverPort, String mode, Collection<String> roles, String password)
+    /** The pooler runs until the programs are closed. */
+    static void start(
+            ExternalPrograms programs, int port, int serverPort, String mode, Collection<String> roles, String password)
             throws IOException, ExternalPrograms.MissingProgramException {
-        int port = LocalPorts.findFree();
         Path users = programs.write(
                 "users.txt",
                 roles.stream()
@@ -44,6 +43,5 @@ final class PgBouncer {
         }
         command.addAll(List.of(ExternalPrograms.pgBouncer(), settings.toString()));
         programs.startServer("pgbouncer", command, "process up");
-        return port;
     }
 }

@@ -8,6 +8,7 @@ import io.tailrace.executor.FastPath;
 import io.tailrace.executor.handler.EventHandler;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.handler.Result;
+import io.tailrace.localservers.LocalPorts;
 import io.tailrace.postgres.Sql;
 import io.tailrace.system.fixture.TestApplication;
 import io.tailrace.system.fixture.TestPipeline;
@@ -151,7 +152,8 @@ class PoolerTest {
     private void startPooler(String mode) throws IOException {
         String password = stack.postgres().password();
         try {
-            int port = PgBouncer.start(programs, stack.postgres().port(), mode, List.of("postgres"), password);
+            int port = LocalPorts.findFree();
+            PgBouncer.start(programs, port, stack.postgres().port(), mode, List.of("postgres"), password);
             pipeline.configure(settings ->
                     settings.with("source.port", Integer.toString(port)).with("source.password", password));
             pooled.setUrl("jdbc:postgresql://127.0.0.1:%d/%s?user=postgres&prepareThreshold=0"

@@ -1,6 +1,7 @@
 package io.tailrace.system.setups;
 
 import io.tailrace.localservers.EmbeddedPostgres;
+import io.tailrace.localservers.LocalPorts;
 import java.io.IOException;
 import java.net.URL;
 import java.net.URLClassLoader;
@@ -63,7 +64,7 @@ final class SetupDatabase implements AutoCloseable {
     private final ServerSetup setup;
     private final ExternalPrograms programs;
     private final EmbeddedPostgres server;
-    private int poolerPort;
+    private final int poolerPort = LocalPorts.findFree();
 
     SetupDatabase(ServerSetup setup, ExternalPrograms programs, List<String> jars) throws IOException {
         this.setup = setup;
@@ -113,8 +114,9 @@ final class SetupDatabase implements AutoCloseable {
             execute(HARDENING);
         }
         if (setup.hasPooler()) {
-            poolerPort = PgBouncer.start(
+            PgBouncer.start(
                     programs,
+                    poolerPort,
                     server.port(),
                     setup.has(SetupTrait.SESSION_POOL) ? "session" : "transaction",
                     RightsPage.ROLES,
