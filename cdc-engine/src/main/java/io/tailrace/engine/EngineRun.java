@@ -1,5 +1,6 @@
 package io.tailrace.engine;
 
+import io.tailrace.engine.mapping.TakerLabeler;
 import io.tailrace.contract.BackgroundLoop;
 import io.tailrace.contract.Deadline;
 import io.tailrace.contract.StartRefused;
@@ -317,6 +318,7 @@ final class EngineRun {
                         CaptureSettingsFactory.of(config, from.epoch(), maxRecordBytes),
                         source.movedTables(),
                         new SecretLabeler(config.redact(), source.storedSecrets()),
+                        new TakerLabeler(source.storedPatterns()),
                         new MessageSignatures(source.messageKeys(), metrics::recordRefusedMessage)),
                 new ResumeCursor(from),
                 rawProducer,

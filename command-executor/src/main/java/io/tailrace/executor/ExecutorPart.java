@@ -1,5 +1,6 @@
 package io.tailrace.executor;
 
+import io.tailrace.contract.pattern.Release;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.tailrace.contract.Daemons;
 import io.tailrace.contract.Deadline;
@@ -26,7 +27,6 @@ import io.tailrace.executor.run.KnownSecrets;
 import io.tailrace.executor.schedule.DeclaredSchedules;
 import io.tailrace.executor.schedule.ScheduleKeeper;
 import io.tailrace.executor.scrub.SecretScrubber;
-import io.tailrace.executor.subscription.FormerNames;
 import io.tailrace.executor.webhook.WebhookHandler;
 import io.tailrace.kafka.client.BackgroundTasks;
 import io.tailrace.kafka.client.KafkaPropertiesValidator;
@@ -229,9 +229,9 @@ public final class ExecutorPart implements Part {
                 pool.openChannel(Topics.COMMANDS),
                 clock);
         workers.closeOnStop(new SecretDeclaration(config, workers.pool())).start();
-        List<String> names = handled.stream().map(SubscriptionConfig::name).toList();
-        handled.forEach(
-                each -> openSubscription(each, new FormerNames(config, each, names), webhooks.get(each.name()), pool));
+        Release release = new Release(
+                config, handled.stream().map(SubscriptionConfig::name).toList());
+        handled.forEach(each -> openSubscription(each, release, webhooks.get(each.name()), pool));
         workers.startSource();
     }
 
@@ -256,7 +256,7 @@ public final class ExecutorPart implements Part {
 
     private void openSubscription(
             SubscriptionConfig subscription,
-            FormerNames formerNames,
+            Release release,
             @Nullable ExternalHandler webhook,
             ExecutorPool pool) {
         ChannelWorkers channel = new ChannelWorkers(
@@ -266,9 +266,10 @@ public final class ExecutorPart implements Part {
                 registry,
                 history.activity());
         subscriptions.add(channel);
+        SubscriptionSource source =
+                new SubscriptionSource(release, subscription, channel, () -> workers.startedConsumer() != null, clock);
         channel.open(
-                new SubscriptionSource(
-                        config, subscription, formerNames, channel, () -> workers.startedConsumer() != null, clock),
+                source,
                 new ChannelHandlers(subscription.name(), handlers, webhook),
                 null,
                 pool.openChannel(subscription.name()),

@@ -2,6 +2,7 @@ package io.tailrace.executor;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.tailrace.contract.pattern.Patterns;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tailrace.contract.config.ExecutorConfig;
@@ -180,7 +181,7 @@ final class ExecutorFixture implements AutoCloseable {
         new Enrollments(config)
                 .write(
                         "billing",
-                        new Enrollment("billing", OnDeadLetter.AUTO, Map.of(), List.of(), true, Optional.empty()));
+                        new Enrollment("billing", OnDeadLetter.AUTO, Map.of(), Patterns.NONE, true, Optional.empty()));
         return topic;
     }
 

@@ -5,6 +5,7 @@ import static io.tailrace.router.RouterWithTopics.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.tailrace.contract.pattern.Patterns;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
@@ -101,8 +102,7 @@ class DestinationChangesTest {
             Enrollments enrollments = new Enrollments(shop.config);
             enrollments.write(
                     "billing",
-                    new Enrollment("billing", OnDeadLetter.AUTO, Map.of(), List.of(), true, Optional.empty())
-                            .declaring(List.of("sales.*"), OnDeadLetter.AUTO));
+                    new Enrollment("billing", OnDeadLetter.AUTO, Map.of("sales.*", Enrollment.Span.ADDED), Patterns.NONE, true, Optional.empty()));
             enrollments.notifyRouters();
             await("the routers follow the enrollment").atMost(TIMEOUT).until(() -> {
                 shop.route("sales");

@@ -1,5 +1,6 @@
 package io.tailrace.engine.mapping;
 
+import java.util.Map;
 import io.tailrace.contract.config.RedactConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
@@ -47,6 +48,7 @@ public final class ChangeMapper {
     private final CaptureWarnings warnings;
     private final MessageSignatures signatures;
     private final SecretLabeler secrets;
+    private final TakerLabeler takers;
     private final Pattern heartbeat;
     /** The mapper for each column list; empty for a table that is not captured. */
     private final IdentityHashMap<ColumnLayout, Optional<TableRowMapper>> rowMappers = new IdentityHashMap<>();
@@ -67,12 +69,13 @@ public final class ChangeMapper {
 
     /** Creates a mapper for changes that the engine makes itself, whose messages have no signature. */
     public ChangeMapper(CaptureSettings settings, MovedTables movedTables, SecretLabeler secrets) {
-        this(settings, movedTables, secrets, new MessageSignatures(MessageKeys.NONE, () -> {}));
+        this(settings, movedTables, secrets, new TakerLabeler(Map.of()), new MessageSignatures(MessageKeys.NONE, () -> {}));
     }
 
     public ChangeMapper(
-            CaptureSettings settings, MovedTables movedTables, SecretLabeler secrets, MessageSignatures signatures) {
+            CaptureSettings settings, MovedTables movedTables, SecretLabeler secrets, TakerLabeler takers, MessageSignatures signatures) {
         this.secrets = secrets;
+        this.takers = takers;
         this.signatures = signatures;
         this.movedRowMapper = new MovedRowMapper(settings, movedTables);
         this.settings = Objects.requireNonNull(settings);
@@ -92,10 +95,13 @@ public final class ChangeMapper {
         return change.columns() == null ? mapMessage(change) : mapRow(change, change.columns());
     }
 
-    private CapturedRecord withSecrets(CapturedRecord record) {
+    private CapturedRecord labelled(CapturedRecord record) {
         boolean isCommand = record.topic().equals(settings.rawCommands())
                 && !record.headers().has(HeaderName.SUBSCRIPTION);
-        return secrets.mark(record, isCommand, settings.limit());
+        CapturedRecord marked = secrets.mark(record, isCommand, settings.limit());
+        return record.headers().kind().filter(RecordKind.EVENT::equals).isPresent()
+                ? takers.mark(marked, settings.limit())
+                : marked;
     }
 
     /** Returns a mark for each partition, which says that all transactions before the given one have been read. */
@@ -132,7 +138,7 @@ public final class ChangeMapper {
         return new MappedChange(
                 location,
                 ChangeType.ROW,
-                Optional.of(withSecrets(
+                Optional.of(labelled(
                         mapper.isMovedRow(change.values())
                                 ? movedRowMapper.map(mapper, change.values(), ceTime(location), xid(location))
                                 : mapper.map(change.values(), new RowValidation(), ceTime(location), xid(location)))));
@@ -156,11 +162,13 @@ public final class ChangeMapper {
             case CONTROL_PREFIX -> {
                 Optional<CapturedRecord> record = controlMapper
                         .map(bytes, location, ceTime(location), xid(location))
-                        .map(this::withSecrets);
+                        .map(this::labelled);
                 yield new MappedChange(location, record.isPresent() ? ChangeType.CONTROL : ChangeType.OTHER, record);
             }
-            case SecretLabeler.PREFIX -> {
-                secrets.follow(bytes, settings.tables().schema(), () -> signatures.admits(prefix, bytes, location));
+            case SecretLabeler.PREFIX, TakerLabeler.PREFIX -> {
+                DeclarationMessage.read(bytes, settings.tables().schema())
+                        .filter(_ -> signatures.admits(prefix, bytes, location))
+                        .ifPresent(prefix.equals(SecretLabeler.PREFIX) ? secrets::follow : takers::follow);
                 yield new MappedChange(location, ChangeType.OTHER, Optional.empty());
             }
             case MessageSignatures.PREFIX -> {
@@ -187,7 +195,7 @@ public final class ChangeMapper {
     private MappedChange mapEvent(WalLocation location, byte[] content) {
         Optional<CapturedRecord> record = messageMapper
                 .map(content, location, ceTime(location), xid(location))
-                .map(this::withSecrets);
+                .map(this::labelled);
         return new MappedChange(location, record.isPresent() ? ChangeType.ROW : ChangeType.OTHER, record);
     }
 

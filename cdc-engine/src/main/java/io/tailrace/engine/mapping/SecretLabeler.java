@@ -1,18 +1,15 @@
 package io.tailrace.engine.mapping;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.tailrace.contract.config.RedactConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.redact.DeclaredSecret;
 import io.tailrace.contract.redact.DeclaredSecrets;
 import io.tailrace.contract.redact.SecretPaths;
-import java.io.IOException;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,11 +20,6 @@ import org.jspecify.annotations.Nullable;
 public final class SecretLabeler {
 
     public static final String PREFIX = "tailrace.secret";
-
-    /** More than {@code declare_secret} can write. Any login can write a message, so larger ones are not parsed. */
-    private static final int MAX_MESSAGE_BYTES = 32 * 1024;
-
-    private static final ObjectMapper JSON = new ObjectMapper();
 
     private final RedactConfig own;
     private final Set<DeclaredSecret> stored;
@@ -41,12 +33,8 @@ public final class SecretLabeler {
         this.stored = new LinkedHashSet<>(stored);
     }
 
-    /** Applies a message, if it names this schema and is genuine. */
-    void follow(byte[] content, String schema, BooleanSupplier isGenuine) {
-        JsonNode change = parse(content);
-        if (!change.path("schema").asText().equals(schema) || !isGenuine.getAsBoolean()) {
-            return;
-        }
+    /** Applies a genuine message. */
+    void follow(JsonNode change) {
         DeclaredSecret secret = new DeclaredSecret(
                 change.path("kind").asText(),
                 change.path("pattern").asText(),
@@ -57,14 +45,6 @@ public final class SecretLabeler {
                 : stored.add(secret);
         if (hasChanged) {
             compiled = null;
-        }
-    }
-
-    private static JsonNode parse(byte[] content) {
-        try {
-            return content.length <= MAX_MESSAGE_BYTES ? JSON.readTree(content) : JSON.missingNode();
-        } catch (IOException _) {
-            return JSON.missingNode();
         }
     }
 

@@ -1,5 +1,8 @@
 package io.tailrace.engine.source;
 
+import io.tailrace.schema.PatternTable;
+import io.tailrace.contract.pattern.Patterns;
+import java.util.Map;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.redact.DeclaredSecret;
@@ -82,6 +85,12 @@ public final class SourceDatabase {
     public List<DeclaredSecret> storedSecrets() throws SQLException {
         try (Connection connection = connections.openSql(applicationName)) {
             return new SecretTable(preflight.tables()).read(connection);
+        }
+    }
+
+    public Map<String, Patterns> storedPatterns() throws SQLException {
+        try (Connection connection = connections.openSql(applicationName)) {
+            return new PatternTable(preflight.tables()).readAll(connection);
         }
     }
 

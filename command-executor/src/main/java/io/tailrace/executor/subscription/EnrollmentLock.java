@@ -1,60 +1,52 @@
 package io.tailrace.executor.subscription;
 
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.pattern.Patterns;
 import io.tailrace.kafka.subscription.Enrollment;
 import io.tailrace.kafka.subscription.Enrollments;
-import io.tailrace.postgres.Sql;
+import io.tailrace.postgres.Commits;
+import io.tailrace.schema.PatternTable;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.time.Instant;
-import java.time.OffsetDateTime;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import javax.sql.DataSource;
 
 /**
- * Lets one executor at a time change a subscription's enrollment. Kafka has no conditional write, so the executors of a
- * source take an advisory lock in its database. Stateless.
+ * Lets one executor at a time change a subscription's enrollment, and keeps the enrollment and the table of patterns equal.
+ * Stateless.
+ *
+ * @param beside the other subscriptions that this executor runs
  */
-public record EnrollmentLock(TailraceConfig config, String subscription, Supplier<DataSource> pool) {
-
-    /** The server ends the transaction of a frozen executor. */
-    private static final String LIMITS =
-            "SET LOCAL lock_timeout = '5s'; SET LOCAL idle_in_transaction_session_timeout = '2min'";
-
-    private static final String LOCK =
-            "SELECT clock_timestamp() FROM pg_catalog.pg_advisory_xact_lock(pg_catalog.hashtextextended(?, 0))";
-
-    /** Decides on a new enrollment. */
-    public interface Change {
-
-        /** @param now by the database's clock */
-        Enrollment apply(Enrollment current, Instant now);
-    }
+public record EnrollmentLock(
+        TailraceConfig config, String subscription, List<String> beside, Supplier<DataSource> pool) {
 
     public Optional<Enrollment> read() {
         return new Enrollments(config).read(subscription);
     }
 
     /**
-     * Applies a change to the stored enrollment, stores the result if it differs, and returns it.
+     * Merges the stored enrollment with the table, applies a change, stores in each server what it lacks, and returns the
+     * result.
      *
      * @param fallback stands in for a missing enrollment
      */
-    public Enrollment change(Enrollment fallback, Change change) throws SQLException {
+    public Enrollment change(Enrollment fallback, UnaryOperator<Enrollment> change) throws SQLException {
+        PatternTable table = new PatternTable(config.source().tables());
         try (Connection connection = pool.get().getConnection()) {
-            Sql.run(connection, LIMITS);
-            Instant now = Sql.one(
-                    connection,
-                    LOCK,
-                    row -> row.getObject(1, OffsetDateTime.class).toInstant(),
-                    "tailrace enrollment " + config.ceSource() + " " + subscription);
+            PatternTable.lockEnrollment(connection, config.ceSource(), subscription);
             Optional<Enrollment> stored = read();
-            Enrollment next = change.apply(stored.orElse(fallback), now);
+            Patterns declared = table.read(connection, subscription);
+            Enrollment next = change.apply(stored.orElse(fallback).merged(declared, beside))
+                    .merged(declared, beside);
             if (!stored.equals(Optional.of(next))) {
                 new Enrollments(config).write(subscription, next);
             }
-            connection.rollback();
+            // Comes after Kafka's write, because it keeps other starts from declaring until the commit.
+            table.absorb(connection, subscription, next.history());
+            Commits.commit(connection);
             return next;
         }
     }

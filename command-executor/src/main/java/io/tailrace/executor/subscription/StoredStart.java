@@ -1,5 +1,8 @@
 package io.tailrace.executor.subscription;
 
+import java.util.function.Function;
+import java.util.Set;
+import io.tailrace.contract.pattern.Patterns;
 import io.tailrace.contract.Deadline;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.SubscriptionConfig.From;
@@ -54,7 +57,7 @@ public final class StoredStart {
     private final Supplier<DataSource> pool;
     private final Clock clock;
 
-    private boolean isSaved;
+    private Set<String> saved = Set.of();
     private boolean hasWarned;
     private Optional<UUID> scannedTo = Optional.empty();
     private long skipped;
@@ -81,14 +84,16 @@ public final class StoredStart {
     /**
      * Does a part of what must precede the first offsets after a loss. Call it until it returns a value.
      *
+     * @param history the patterns that the database has. Without any, those of this executor stand in.
      * @return the starts by pattern, once all older events are skipped
      */
-    public Optional<Map<String, Span>> restore() throws SQLException {
+    public Optional<Map<String, Span>> restore(Patterns history) throws SQLException {
+        List<String> open = history.equals(Patterns.NONE) ? subscription.events() : history.open();
         List<Start> starts = inTransaction(table -> {
-            // A pattern that the table lacks begins now.
-            for (String pattern : subscription.events()) {
-                table.add(subscription.name(), pattern, Duration.ZERO, false);
-            }
+            // A pattern without a start begins at its declaration, or else now.
+            add(table, open, pattern -> history.last(pattern)
+                    .map(last -> new Span(Optional.of(last.at()), last.fromEarliest(), Optional.empty()))
+                    .orElse(Span.ADDED));
             return table.read().stream()
                     .filter(start -> start.subscription().equals(subscription.name()))
                     .toList();
@@ -101,7 +106,7 @@ public final class StoredStart {
                 subscription.name(),
                 skipped);
         return Optional.of(starts.stream()
-                .filter(start -> subscription.events().contains(start.pattern()))
+                .filter(start -> open.contains(start.pattern()))
                 .collect(Collectors.toMap(
                         Start::pattern,
                         start -> new Span(Optional.of(start.since()), start.fromEarliest(), Optional.empty()))));
@@ -126,8 +131,16 @@ public final class StoredStart {
 
     /** Copies the starts that Kafka has. Returns false if the database has failed, and the call must be repeated. */
     public boolean save(Map<String, Span> spans) {
+        List<String> begun = spans.keySet().stream()
+                .filter(pattern -> spans.getOrDefault(pattern, Span.ADDED).since().isPresent())
+                .filter(pattern -> spans.getOrDefault(pattern, Span.ADDED).isOpen())
+                .toList();
         try {
-            isSaved = isSaved || inTransaction(table -> isUsable(table) && add(table, spans));
+            if (!saved.containsAll(begun)
+                    && inTransaction(table ->
+                            isUsable(table) && add(table, begun, pattern -> spans.getOrDefault(pattern, Span.ADDED)))) {
+                saved = Set.copyOf(begun);
+            }
             return true;
         } catch (SQLException e) {
             LOG.debug("The start of subscription {} cannot be stored; will retry", subscription.name(), e);
@@ -135,10 +148,10 @@ public final class StoredStart {
         }
     }
 
-    private boolean add(SubscriptionStartTable table, Map<String, Span> spans) throws SQLException {
+    private boolean add(SubscriptionStartTable table, List<String> patterns, Function<String, Span> spans) throws SQLException {
         // Sorted, so that two executors cannot deadlock.
-        for (String pattern : subscription.events().stream().sorted().toList()) {
-            Span span = spans.getOrDefault(pattern, Span.ADDED);
+        for (String pattern : patterns.stream().sorted().toList()) {
+            Span span = spans.apply(pattern);
             Instant now = clock.instant();
             table.add(
                     subscription.name(), pattern, Duration.between(span.since().orElse(now), now), span.fromEarliest());

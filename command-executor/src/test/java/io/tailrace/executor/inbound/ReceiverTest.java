@@ -191,11 +191,11 @@ class ReceiverTest {
         try (ReceiverFixture billing = new ReceiverFixture(stack, late, "orders");
                 Admin admin = stack.admin()) {
             stack.createTopic("operations", 1);
-            stack.execute("ALTER FUNCTION tailrace.schema_26 RENAME TO schema_25");
+            stack.execute("ALTER FUNCTION tailrace.schema_27 RENAME TO schema_25");
             Receiver receiver = billing.start();
             billing.await(() -> assertThat(receiver.detail()).contains("tailrace db migrate"));
 
-            stack.execute("ALTER FUNCTION tailrace.schema_25 RENAME TO schema_26");
+            stack.execute("ALTER FUNCTION tailrace.schema_25 RENAME TO schema_27");
             billing.await(() -> assertThat(receiver.detail()).contains("does not exist"));
 
             stack.createTopic("orders", 1);

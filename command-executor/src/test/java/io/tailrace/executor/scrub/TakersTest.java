@@ -2,6 +2,7 @@ package io.tailrace.executor.scrub;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tailrace.contract.pattern.Patterns;
 import io.tailrace.contract.route.OnDeadLetter;
 import io.tailrace.executor.scrub.ScrubRequest.Delivery;
 import io.tailrace.kafka.subscription.CatchUp;
@@ -58,8 +59,7 @@ class TakersTest {
                 address,
                 OnDeadLetter.AUTO,
                 Map.of("sales.*", new Enrollment.Span(Optional.empty(), fromEarliest, Optional.empty())),
-                patterns,
-                true,
+                Patterns.NONE, true,
                 catchUp.map(origin -> new CatchUp(origin, patterns, "", List.of(), Optional.empty())));
     }
 }

@@ -26,7 +26,7 @@ record Migration(Kind kind, int version, String description, Scope part, List<St
     }
 
     /** Rises with every change to a repeatable file. A build never replaces a file that was applied with a higher revision. */
-    static final int REVISION = 13;
+    static final int REVISION = 14;
 
     private static final Migration INBOX = versioned(1, "inbox", Scope.INBOX, "delivery");
 
@@ -60,6 +60,9 @@ record Migration(Kind kind, int version, String description, Scope part, List<St
 
     private static final Migration SECRET_PATHS = versioned(24, "secret_paths", Scope.ALL, "secret_path");
 
+    private static final Migration PATTERNS =
+            versioned(27, "subscription_patterns", Scope.ALL, "subscription_pattern", "subscription_wait");
+
     /** The repeatable files that an existing schema gets only with a later version. */
     private static final Map<String, Migration> INTRODUCED_BY = Map.ofEntries(
             Map.entry("R__schedules", SCHEDULES),
@@ -73,6 +76,7 @@ record Migration(Kind kind, int version, String description, Scope part, List<St
             Map.entry("R__outcomes", DEDUP_RESERVATIONS),
             Map.entry("R__subscribers", SUBSCRIBER_SIGNAL),
             Map.entry("R__secrets", SECRET_PATHS),
+            Map.entry("R__patterns", PATTERNS),
             Map.entry("R__triggers", LEAN_TABLES));
 
     /** In the order of application. After a change, run {@code ShapeFilesTest} with {@code -Dtailrace.shape.update}. */
@@ -138,6 +142,8 @@ record Migration(Kind kind, int version, String description, Scope part, List<St
             versioned(25, "outbox_checks", Scope.ALL),
             versioned(25, "command_checks", Scope.ALL),
             versioned(26, "replay_of_duplicates", Scope.ALL),
+            PATTERNS,
+            repeatable("patterns", Scope.ALL),
             repeatable("triggers", Scope.ALL),
             repeatable("inbox_deletions", Scope.ALL),
             // Must stay last, because parts take its function for the end of the migration.

@@ -11,6 +11,8 @@ TRUNCATE ${outbox}, ${schema}.dated_event;
 
 -- The copy's subscriptions begin anew, in its own topics.
 DELETE FROM ${schema}.subscription_start;
+DELETE FROM ${schema}.subscription_pattern;
+DELETE FROM ${schema}.subscription_wait;
 
 -- The copy's executors declare their own schedules, which then do not make up for the time since the dump.
 DELETE FROM ${schema}.recurring_command WHERE declared_by = 'executor' AND paused_at IS NULL;

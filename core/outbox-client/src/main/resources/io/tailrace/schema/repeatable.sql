@@ -7,7 +7,7 @@ $sql$;
 
 ${definitions}
 -- Replaced functions keep their owner and grants. New ones are closed to PUBLIC, except for helpers that change nothing beyond
--- their caller's own privileges, and declare_secret, which checks its caller.
+-- their caller's own privileges, and declare_secret and change_pattern, which check their callers.
 -- They get the owner of the existing ones, which call them with that owner's privileges.
 DO $sql$
 DECLARE
@@ -22,7 +22,7 @@ BEGIN
     LOOP
         IF created.proname NOT IN ('new_id', 'lock_key', 'millis', 'millis_until', 'delivery_millis', 'delivery_wait',
                 'transaction_state', 'waiting_before', 'delivery_before', 'fill_event', 'fill_command', 'trigger_repairs',
-                'refuse_restored_row', 'note_run', 'declare_secret') THEN
+                'refuse_restored_row', 'note_run', 'declare_secret', 'change_pattern') THEN
             EXECUTE pg_catalog.format('REVOKE ALL ON FUNCTION %s FROM PUBLIC', created.signature);
         END IF;
         EXECUTE pg_catalog.format('ALTER FUNCTION %s OWNER TO %s', created.signature, owner);

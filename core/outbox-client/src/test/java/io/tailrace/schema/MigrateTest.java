@@ -95,6 +95,8 @@ class MigrateTest {
                         "applied V025 outbox_checks",
                         "applied V025 command_checks",
                         "applied V026 replay_of_duplicates",
+                        "applied V027 subscription_patterns",
+                        "applied R patterns",
                         "applied R triggers",
                         "applied R inbox_deletions",
                         "applied R version",

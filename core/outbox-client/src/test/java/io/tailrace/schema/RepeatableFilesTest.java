@@ -29,7 +29,8 @@ class RepeatableFilesTest {
             "61853cbff7a1",
             "ef554b236413",
             "b9592125f4ec",
-            "193695f03e7a");
+            "193695f03e7a",
+            "2e2c2c9d9375");
 
     @Test
     void changedFileRequiresNewRevision() {

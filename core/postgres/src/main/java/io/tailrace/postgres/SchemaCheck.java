@@ -16,7 +16,7 @@ import java.util.Optional;
 public final class SchemaCheck {
 
     /** A higher version passes too, because these parts still run while the next release migrates. */
-    private static final int VERSION = 26;
+    private static final int VERSION = 27;
 
     private static final String NOT_IN_PREREQUISITE_STATE = "55000";
 

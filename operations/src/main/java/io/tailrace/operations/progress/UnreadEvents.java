@@ -1,5 +1,6 @@
 package io.tailrace.operations.progress;
 
+import io.tailrace.contract.pattern.Patterns;
 import io.tailrace.contract.Deadline;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
@@ -77,7 +78,7 @@ public final class UnreadEvents {
                 admin,
                 config,
                 subscription,
-                new Enrollment(subscription, OnDeadLetter.AUTO, Map.of(), patterns, false, Optional.of(all)));
+                new Enrollment(subscription, OnDeadLetter.AUTO, Map.of(), Patterns.NONE, false, Optional.of(all)));
     }
 
     /** Returns the enrollments of one source by subscription; none if no part has run. */

@@ -177,7 +177,7 @@ final class FoundRows {
                 .findFirst()
                 .orElse(Instant.MAX);
         return matching.stream()
-                .flatMap(pattern -> Stream.ofNullable(enrollment.spans().get(pattern)))
+                .flatMap(pattern -> enrollment.spansOf(pattern).stream())
                 .filter(span ->
                         committed <= span.until().map(Instant::toEpochMilli).orElse(Long.MAX_VALUE))
                 .anyMatch(span -> span.fromEarliest()

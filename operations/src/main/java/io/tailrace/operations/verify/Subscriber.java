@@ -28,6 +28,9 @@ record Subscriber(SubscriptionConfig config, Optional<Enrollment> enrollment) {
     private static final Set<Kind> WITHHELD =
             EnumSet.of(Kind.UNREAD, Kind.STORED, Kind.DEAD_LETTER, Kind.TOMBSTONE, Kind.CLEARED);
 
+    /** A declaration notes its time shortly before it commits, and applies only to the events that commit after it. */
+    private static final long DECLARATION_MILLIS = 1_000;
+
     /** Whether executors read the stream. Before that, an unread event can be in the raw topic or in a destination. */
     boolean readsStream() {
         return enrollment.filter(each -> each.catchUp().isEmpty()).isPresent();
@@ -60,7 +63,7 @@ record Subscriber(SubscriptionConfig config, Optional<Enrollment> enrollment) {
     }
 
     /**
-     * Whether the subscription had begun to take the event when it passed the router.
+     * Whether the subscription had begun to take the event.
      *
      * @param passage one of the {@link #passages}
      * @param facts all about its id
@@ -73,12 +76,19 @@ record Subscriber(SubscriptionConfig config, Optional<Enrollment> enrollment) {
         // The catch-up has met every raw record that is still there, and perhaps no other.
         boolean isRetained = facts.stream().anyMatch(fact -> fact.isRaw() && fact.identity() == passage.identity());
         // An addressed record that is older than all patterns was meant for a forgotten subscription of this name.
-        Stream<Span> spans = passage.kind() == Kind.ADDRESSED
-                ? enrollment.stream().flatMap(each -> each.spans().values().stream())
-                : spansOf(passage);
-        return spans.anyMatch(span -> span.since()
-                .filter(since -> since.toEpochMilli() <= passage.time() || (span.fromEarliest() && isRetained))
-                .isPresent());
+        if (passage.kind() == Kind.ADDRESSED) {
+            return enrollment.stream()
+                    .flatMap(each -> each.spans().keySet().stream().flatMap(pattern -> each.spansOf(pattern).stream()))
+                    .anyMatch(span -> hadBegun(span, passage.time(), isRetained));
+        }
+        return spansOf(passage)
+                .anyMatch(span -> hadBegun(span, passage.committed() - DECLARATION_MILLIS, isRetained));
+    }
+
+    private static boolean hadBegun(Span span, long time, boolean isRetained) {
+        return span.since()
+                .filter(since -> since.toEpochMilli() <= time || (span.fromEarliest() && isRetained))
+                .isPresent();
     }
 
     private boolean takes(Fact event) {
@@ -91,7 +101,7 @@ record Subscriber(SubscriptionConfig config, Optional<Enrollment> enrollment) {
     private Stream<Span> spansOf(Fact event) {
         return enrollment.stream()
                 .flatMap(each -> patternsOf(event)
-                        .flatMap(pattern -> Stream.ofNullable(each.spans().get(pattern))))
+                        .flatMap(pattern -> each.spansOf(pattern).stream()))
                 .filter(span -> span.until()
                         .filter(until -> until.toEpochMilli() < event.committed())
                         .isEmpty());

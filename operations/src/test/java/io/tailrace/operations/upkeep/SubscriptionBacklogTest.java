@@ -3,6 +3,7 @@ package io.tailrace.operations.upkeep;
 import static io.tailrace.operations.TableFixture.id;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tailrace.contract.pattern.Patterns;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
@@ -163,7 +164,7 @@ class SubscriptionBacklogTest {
         Map<String, Enrollment.Span> spans =
                 Map.of("sales.*", Enrollment.Span.ADDED, "stock.*", Enrollment.Span.ADDED.endedAt(Instant.now()));
         new Enrollments(config)
-                .write(BILLING, new Enrollment(BILLING, OnDeadLetter.AUTO, spans, List.of("sales.*"), true, catchUp));
+                .write(BILLING, new Enrollment(BILLING, OnDeadLetter.AUTO, spans, Patterns.NONE, true, catchUp));
     }
 
     private void commit(TopicPartition partition, long offset) {

@@ -9,6 +9,7 @@ import static io.tailrace.operations.verify.Facts.STREAM;
 import static io.tailrace.operations.verify.Facts.UNTIL;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tailrace.contract.pattern.Patterns;
 import io.tailrace.contract.config.ConfigReader;
 import io.tailrace.contract.config.RoutesConfig;
 import io.tailrace.contract.config.SubscriptionConfig;
@@ -243,7 +244,7 @@ final class JudgeCase {
                         SubscriptionConfig.From.LATEST,
                         1,
                         CONFIG.executor().retry()),
-                Optional.of(new Enrollment(BILLING, OnDeadLetter.AUTO, spans, patterns, true, catchUp))
+                Optional.of(new Enrollment(BILLING, OnDeadLetter.AUTO, spans, Patterns.NONE, true, catchUp))
                         .filter(_ -> isEnrolled));
     }
 }

@@ -3,6 +3,7 @@ package io.tailrace.router.topology;
 import static io.tailrace.router.topology.RouterTestDriver.START;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tailrace.contract.pattern.Patterns;
 import io.tailrace.contract.config.RoutesConfig;
 import io.tailrace.contract.header.Addresses;
 import io.tailrace.contract.header.HeaderName;
@@ -16,7 +17,6 @@ import io.tailrace.router.routing.DestinationStatus;
 import io.tailrace.router.routing.Subscribers;
 import java.time.Duration;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
@@ -60,7 +60,7 @@ class AddressingTest {
 
     @Test
     void anEndedPatternTakesTheEventsThatWereCommittedUntilItsEnd() {
-        enroll("billing", "shop", taking("billing", "sales.*").ending(List.of("sales.*"), START));
+        enroll("billing", "shop", taking("billing", "sales.*", Enrollment.Span.ADDED.endedAt(START)));
         driver.advance(Duration.ofDays(1));
 
         Headers late = RouterTestDriver.rawHeaders("late", "sales.placed", "k", RecordKind.EVENT)
@@ -69,6 +69,23 @@ class AddressingTest {
         driver.pipe(driver.topics.rawEvents(), late, "k", "{}");
 
         assertThat(driver.readIds(STREAM)).containsExactly("in time");
+    }
+
+    @Test
+    void theEngineCanOnlyAddTheAddressOfAnEnrolledSubscription() {
+        enroll("invoicing", "shop", taking("billing", "sales.paid"));
+        enroll("crm", "shop", taking("crm", "sales.placed"));
+
+        Headers declared = RouterTestDriver.rawHeaders("a", "sales.placed", "k", RecordKind.EVENT)
+                .with(HeaderName.TAKERS, "invoicing,forgotten");
+        driver.pipe(driver.topics.rawEvents(), declared, "k", "{}");
+
+        assertThat(driver.read(STREAM))
+                .map(out -> out.text(HeaderName.ADDRESSES))
+                .containsExactly("billing,crm");
+        assertThat(driver.read("shop.events.sales"))
+                .singleElement()
+                .matches(out -> !out.headers().has(HeaderName.TAKERS));
     }
 
     @Test
@@ -88,8 +105,11 @@ class AddressingTest {
     }
 
     private static Enrollment taking(String address, String pattern) {
-        return new Enrollment(address, OnDeadLetter.AUTO, Map.of(), List.of(), true, Optional.empty())
-                .declaring(List.of(pattern), OnDeadLetter.AUTO);
+        return taking(address, pattern, Enrollment.Span.ADDED);
+    }
+
+    private static Enrollment taking(String address, String pattern, Enrollment.Span span) {
+        return new Enrollment(address, OnDeadLetter.AUTO, Map.of(pattern, span), Patterns.NONE, true, Optional.empty());
     }
 
     private void enroll(String subscription, String source, Enrollment enrollment) {

@@ -8,6 +8,7 @@ import static io.tailrace.contract.header.HeaderName.REASON;
 import static io.tailrace.contract.header.HeaderName.REPLAY_ID;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tailrace.contract.pattern.Patterns;
 import io.tailrace.contract.config.RedactConfig;
 import io.tailrace.contract.config.RoutesConfig;
 import io.tailrace.contract.config.RoutesConfig.Default;
@@ -71,8 +72,7 @@ class ReceivedRoutingTest {
             Enrollment billing = new Enrollment(
                     "billing",
                     OnDeadLetter.AUTO,
-                    Map.of(SOLD, Enrollment.Span.ADDED),
-                    List.of(),
+                    Map.of(SOLD, Enrollment.Span.ADDED), Patterns.NONE,
                     true,
                     Optional.empty());
             driver.enrollments =

@@ -16,6 +16,7 @@ import static io.tailrace.contract.header.HeaderName.TURN;
 import static io.tailrace.contract.header.HeaderName.WAIT;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tailrace.contract.pattern.Patterns;
 import io.tailrace.contract.config.RedactConfig;
 import io.tailrace.contract.config.RedactConfig.Scrub;
 import io.tailrace.contract.config.RoutesConfig;
@@ -85,7 +86,7 @@ class RouterRedactionTest {
             driver.enrollments = new Subscribers.Recorded(
                     Map.of(
                             new Enrollments.Key("refunds", "shop"),
-                            new Enrollment("refunds", OnDeadLetter.AUTO, spans, List.of(), true, Optional.empty())),
+                            new Enrollment("refunds", OnDeadLetter.AUTO, spans, Patterns.NONE, true, Optional.empty())),
                     true);
             event(driver, "a", "sales.refunded", PAYLOAD_OF_A);
             event(driver, "b", "sales.order-placed", PAYLOAD_OF_A);

@@ -51,6 +51,8 @@ public enum HeaderName {
     SUBSCRIPTION("tailrace-subscription"),
     /** In the stream of the subscriptions: the {@link Addresses} of those that take the event. */
     ADDRESSES("tailrace-addresses"),
+    /** On a raw event: the names of the subscriptions whose declared patterns take it, separated by commas. */
+    TAKERS("tailrace-takers"),
     /** Attempts used so far. */
     ATTEMPT("tailrace-attempt"),
     /** The earliest time to run, in epoch milliseconds. Lets the executor detect an early dispatch. */

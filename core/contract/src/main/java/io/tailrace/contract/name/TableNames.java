@@ -27,6 +27,8 @@ public record TableNames(String schema, String outbox, String internalCommand) {
     public static final String CORRECTED_PAYLOAD = "corrected_payload";
     public static final String RUN_LOG = "run_log";
     public static final String SECRET_PATH = "secret_path";
+    public static final String SUBSCRIPTION_PATTERN = "subscription_pattern";
+    public static final String SUBSCRIPTION_WAIT = "subscription_wait";
 
     /** The fixed name of the single-row table that records the owner of the tables, in the same schema. */
     public static final String SOURCE = "source";

@@ -1,5 +1,7 @@
 package io.tailrace.kafka.subscription;
 
+import io.tailrace.contract.pattern.PatternChange;
+import io.tailrace.contract.pattern.Patterns;
 import io.tailrace.contract.route.OnDeadLetter;
 import io.tailrace.kafka.subscription.Enrollment.Span;
 import java.time.Instant;
@@ -18,8 +20,8 @@ import org.apache.kafka.common.TopicPartition;
  *
  * <pre>
  * address billing AUTO confirmed
- * latest sales.*
  * pattern sales.* 2027-01-05T10:00:00Z earliest -
+ * change sales.* 2027-01-05T10:00:00Z OPENED earliest shipping,crm
  * catch-up RAW planned sales.*
  * stream Yx0N5yUNQe6kW1rZbQ 0 0 17
  * range shop.raw.events 0 120 0
@@ -38,7 +40,7 @@ final class EnrollmentText {
                 enrollment.address(),
                 enrollment.onDeadLetter().name(),
                 flag(enrollment.isConfirmed(), "confirmed")));
-        lines.add(line("latest", String.join(" ", enrollment.latest())));
+        
         new TreeMap<>(enrollment.spans())
                 .forEach((pattern, span) -> lines.add(line(
                         "pattern",
@@ -46,6 +48,15 @@ final class EnrollmentText {
                         time(span.since()),
                         flag(span.fromEarliest(), "earliest"),
                         time(span.until()))));
+        for (PatternChange change : enrollment.history().changes()) {
+            lines.add(line(
+                    "change",
+                    change.pattern(),
+                    change.at(),
+                    change.kind(),
+                    flag(change.fromEarliest(), "earliest"),
+                    flag(!change.others().isEmpty(), String.join(",", change.others()))));
+        }
         enrollment.catchUp().ifPresent(catchUp -> {
             lines.add(line(
                     "catch-up",
@@ -81,9 +92,20 @@ final class EnrollmentText {
                 head.get(0),
                 OnDeadLetter.valueOf(head.get(1)),
                 spans,
-                only("latest", lines),
+                new Patterns(lines.getOrDefault("change", List.of()).stream()
+                        .map(EnrollmentText::change)
+                        .toList()),
                 isSet(head.get(2)),
                 lines.containsKey("catch-up") ? Optional.of(catchUp(lines)) : Optional.empty());
+    }
+
+    private static PatternChange change(List<String> words) {
+        return new PatternChange(
+                words.get(0),
+                Instant.parse(words.get(1)),
+                PatternChange.Kind.valueOf(words.get(2)),
+                isSet(words.get(3)),
+                isSet(words.get(4)) ? List.of(words.get(4).split(",", -1)) : List.of());
     }
 
     private static CatchUp catchUp(Map<String, List<List<String>>> lines) {

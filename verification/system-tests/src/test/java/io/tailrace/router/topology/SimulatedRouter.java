@@ -1,5 +1,6 @@
 package io.tailrace.router.topology;
 
+import io.tailrace.contract.pattern.Patterns;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tailrace.contract.config.ConfigReader;
 import io.tailrace.contract.config.RedactConfig;
@@ -79,8 +80,7 @@ public final class SimulatedRouter implements AutoCloseable {
                     new Enrollment(
                             SUBSCRIPTION,
                             OnDeadLetter.CONTINUE,
-                            Map.of(SUBSCRIBED, Enrollment.Span.ADDED),
-                            List.of(SUBSCRIBED),
+                            Map.of(SUBSCRIBED, Enrollment.Span.ADDED), Patterns.NONE,
                             true,
                             Optional.empty())),
             true);

@@ -112,7 +112,7 @@ class SchemaCheckTest {
     /** Leaves the schema as a migration does that is interrupted before its last file. */
     private static void undoLastFile(Stack stack) throws SQLException {
         stack.execute(
-                "DROP FUNCTION tailrace.schema_26",
+                "DROP FUNCTION tailrace.schema_27",
                 "DELETE FROM tailrace.schema_version WHERE description = 'R__version'");
     }
 

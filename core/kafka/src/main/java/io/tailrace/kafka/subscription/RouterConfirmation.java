@@ -1,4 +1,4 @@
-package io.tailrace.executor.subscription;
+package io.tailrace.kafka.subscription;
 
 import io.tailrace.contract.Deadline;
 import io.tailrace.contract.Health;
@@ -7,8 +7,6 @@ import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.kafka.offsets.GroupOffsetInitializer;
 import io.tailrace.kafka.offsets.GroupProgress;
 import io.tailrace.kafka.offsets.RouterGroup;
-import io.tailrace.kafka.subscription.Enrollment;
-import io.tailrace.kafka.subscription.Enrollments;
 import io.tailrace.kafka.topic.RecordedRules;
 import java.time.Duration;
 import java.util.List;
