@@ -27,9 +27,6 @@ final class HistoryFold {
 
     private static final int MAX_NAMES = 1_000;
 
-    /** An idle part reports once a minute, so this allows for one late report and for differing clocks. */
-    private static final Duration SILENCE = Duration.ofSeconds(150);
-
     private static final Comparator<History.Name> WORST_FIRST = Comparator.comparing(
                     History.Name::tally,
                     Comparator.comparingLong(OutcomeCounts::dead)
@@ -46,7 +43,7 @@ final class HistoryFold {
             return new LastReport(
                     report.sequence(),
                     report.to(),
-                    report.incidents().stream().anyMatch(each -> each.cause().kind() == Incident.Kind.STOPPED),
+                    report.isFinal(),
                     report.incidents().stream()
                             .filter(each -> each.cause().kind().isState()
                                     && each.until().equals(report.to()))
@@ -171,7 +168,7 @@ final class HistoryFold {
     }
 
     History finish(Optional<String> problem) {
-        Instant silentBefore = Collections.min(List.of(now, horizon())).minus(SILENCE);
+        Instant silentBefore = Collections.min(List.of(now, horizon())).minus(Report.SILENCE);
         lastReports.forEach((reporter, last) -> {
             if (last.isFinal()) {
                 return;

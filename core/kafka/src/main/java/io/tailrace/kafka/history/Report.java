@@ -4,6 +4,7 @@ import io.tailrace.contract.history.Incident;
 import io.tailrace.contract.history.OutcomeCounts;
 import io.tailrace.contract.history.Reporter;
 import io.tailrace.contract.history.Subject;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -25,6 +26,9 @@ public record Report(
         Map<Subject, OutcomeCounts> tallies,
         List<Incident> incidents) {
 
+    /** A part that is silent for this long has ended. An idle part reports once a minute, and clocks may differ. */
+    public static final Duration SILENCE = Duration.ofSeconds(150);
+
     /** Bounds a report's size, because applications can make up any number of names. */
     static final int MAX_NAMES = 200;
 
@@ -33,6 +37,11 @@ public record Report(
 
     static Report empty(Reporter reporter, long sequence, Instant at) {
         return new Report(reporter, sequence, at, at, Map.of(), List.of());
+    }
+
+    /** Whether the part has stopped, so that no report follows. */
+    public boolean isFinal() {
+        return incidents.stream().anyMatch(each -> each.cause().kind() == Incident.Kind.STOPPED);
     }
 
     /** Appends the report that follows this one. */

@@ -52,7 +52,7 @@ public final class ReportCodec {
                     .writeVarlong(incident.since().toEpochMilli())
                     .writeVarlong(incident.until().toEpochMilli());
         }
-        return out.toBytes().array();
+        return out.writeVarlong(reporter.protocol()).toBytes().array();
     }
 
     /** Returns empty for a record that is no report, or has a newer version. */
@@ -62,10 +62,18 @@ public final class ReportCodec {
         }
         try {
             ByteReader in = new ByteReader(Bytes.of(value), () -> "not a report").readVersion(VERSION, "a report");
-            Reporter reporter = new Reporter(
-                    new UUID(in.readLong(), in.readLong()), in.readString(), in.readString(), in.readString());
-            return Optional.of(new Report(
-                    reporter, in.readVarlong(), readInstant(in), readInstant(in), readTallies(in), readIncidents(in)));
+            UUID id = new UUID(in.readLong(), in.readLong());
+            String part = in.readString();
+            String source = in.readString();
+            String host = in.readString();
+            long sequence = in.readVarlong();
+            Instant from = readInstant(in);
+            Instant to = readInstant(in);
+            Map<Subject, OutcomeCounts> tallies = readTallies(in);
+            List<Incident> incidents = readIncidents(in);
+            int protocol = in.isAtEnd() ? Reporter.UNANNOUNCED : in.readVarint();
+            return Optional.of(
+                    new Report(new Reporter(id, part, source, host, protocol), sequence, from, to, tallies, incidents));
         } catch (UnusableStateException | ArithmeticException unreadable) {
             return Optional.empty();
         }

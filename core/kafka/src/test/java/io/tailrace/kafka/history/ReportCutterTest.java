@@ -113,7 +113,11 @@ class ReportCutterTest {
         byte[] stored = ReportCodec.encode(report);
 
         assertThat(ReportCodec.decode(stored)).contains(report);
-        for (int length = 0; length < stored.length; length++) {
+        assertThat(ReportCodec.decode(Arrays.copyOf(stored, stored.length - 1)))
+                .as("as release 0.8 writes it")
+                .map(older -> older.reporter().protocol())
+                .contains(Reporter.UNANNOUNCED);
+        for (int length = 0; length < stored.length - 1; length++) {
             assertThat(ReportCodec.decode(Arrays.copyOf(stored, length))).isEmpty();
         }
     }
