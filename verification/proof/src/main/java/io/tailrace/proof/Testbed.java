@@ -78,6 +78,8 @@ public final class Testbed implements AutoCloseable {
         classPath = JarClassPath.build(directory);
         postgres = EmbeddedPostgres.builder()
                 .dataDirectory(directory.resolve("postgres"))
+                // For the executors of several seeds of the proof of deployments.
+                .setting("max_connections", "1000")
                 .start();
         try {
             // Allows the short sessions of routers and executors.

@@ -3,7 +3,7 @@
  * compared with the topics. PostgreSQL with {@code fsync}, the broker, the processes and the signals are real.
  *
  * <p>Every proof runs on a {@link io.tailrace.proof.Testbed} and returns a {@link io.tailrace.proof.ProofResult}. The engine's proof is in
- * this package, the others are in {@code router} and {@code commands}.
+ * this package, the others are in {@code router}, {@code commands} and {@code deployments}.
  */
 @NullMarked
 package io.tailrace.proof;

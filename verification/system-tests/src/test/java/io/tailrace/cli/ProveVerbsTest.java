@@ -56,6 +56,9 @@ class ProveVerbsTest {
                 "prove cluster --rounds 0",
                 "prove cluster --rate 0",
                 "prove cluster --fault everything",
+                "prove deployments --releases 0",
+                "prove deployments --seeds 0",
+                "prove deployments --parallel 11",
                 "prove commands --kills 0",
                 "prove commands --outage 1s",
                 "prove commands --guarantee sometimes"

@@ -37,6 +37,7 @@ import picocli.CommandLine.TypeConversionException;
             ProveVerbs.ProveRouter.class,
             ProveVerbs.ProveCommands.class,
             ProveClusterVerb.class,
+            ProveDeploymentsVerb.class,
             ProveVerbs.ProveSetups.class
         })
 @SuppressWarnings("NullAway.Init") // by picocli

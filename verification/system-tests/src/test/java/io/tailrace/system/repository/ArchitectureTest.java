@@ -87,7 +87,9 @@ class ArchitectureTest {
             Map.entry(
                     "proof",
                     Set.of(
+                            "runtime",
                             "contract",
+                            "client",
                             "schema",
                             "kafka",
                             "engine",

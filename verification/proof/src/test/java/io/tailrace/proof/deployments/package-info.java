@@ -1,0 +1,4 @@
+@NullMarked
+package io.tailrace.proof.deployments;
+
+import org.jspecify.annotations.NullMarked;
