@@ -41,7 +41,7 @@ tests_of_module() {
     case $1 in
         cdc-engine) others="$proofs/EngineProofTest.java $proofs/StockResumeTest.java $system/guarantees $system/disaster $system/compatibility" ;;
         outbox-router) others="$proofs/router $system/guarantees $system/simulation $system/operations" ;;
-        command-executor) others="$proofs/commands $system/guarantees $system/operations $system/deployment/WebServerRestartTest.java ${system%/*}/executor" ;;
+        command-executor) others="$proofs/commands $proofs/deployments $system/guarantees $system/operations $system/deployment/WebServerRestartTest.java ${system%/*}/executor" ;;
         cli | operations) others="cli $system/operations $system/manual" ;;
         core/contract) others="$system/guarantees $system/compatibility" ;;
         core/formats) others=$(tests_named 'Contract|Registry|Encod|Receiver|BetweenServices|DocumentedCommands') ;;

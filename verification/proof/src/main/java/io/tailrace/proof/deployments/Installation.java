@@ -47,11 +47,14 @@ final class Installation implements AutoCloseable {
 
     private static final int POLL_MS = 300;
 
-    /** Only addresses and names. Everything else has its default. */
+    /**
+     * Only addresses and names. Everything else has its default. Parts with equal Kafka properties would share their
+     * clients, so each has a label of its own, and then behaves like a separate process.
+     */
     private static final String CONFIG = """
             namespace: %1$s
             source: {host: 127.0.0.1, port: %2$s, database: %1$s, user: postgres, sslmode: disable}
-            kafka: {bootstrap-servers: '%3$s'}
+            kafka: {bootstrap-servers: '%3$s', properties: {metrics.context.process: %1$s-%4$s}}
             """;
 
     private static final String ROUTER_CONFIG = """
@@ -96,9 +99,7 @@ final class Installation implements AutoCloseable {
         this.seed = seed;
         name = "seed" + Long.toUnsignedString(seed);
         directory = Files.createDirectories(testbed.directory.resolve(name)).toAbsolutePath();
-        configFile = Files.writeString(
-                directory.resolve("tailrace.yml"),
-                CONFIG.formatted(name, testbed.postgres.port(), testbed.broker.bootstrapServers()));
+        configFile = writeConfig("operator", "");
         testbed.postgres.createDatabase(name);
         sql = new SqlRunner(testbed.postgres.jdbcUrl(name));
         sql.execute("CREATE TABLE effect (seq bigserial PRIMARY KEY, handler int, subscription text, event int)");
@@ -110,35 +111,41 @@ final class Installation implements AutoCloseable {
                         .map(topic -> new NewTopic(topic, 1, (short) 1))
                         .toList())
                 .all());
-        Tailrace.builder(configFile).migrate();
+        Output migration = run("db", "migrate");
+        if (migration.exitCode() != 0) {
+            throw new ProofAbortedException("tailrace db migrate failed: " + migration.text());
+        }
         destinations = testbed.scan(topics);
         reader = sql.connect();
     }
 
     Tailrace startEngine() {
-        return start(Tailrace.builder(configFile).parts(PartType.ENGINE));
+        return start(Tailrace.builder(writeConfig("engine", "")).parts(PartType.ENGINE));
     }
 
     /** Routers with the same number share their id and their state directory, as a restarted router does. */
     Tailrace startRouter(Release release, int number) {
         String id = "router" + number;
         String state = directory.resolve(id).toString().replace("'", "''");
-        try {
-            Path file = Files.writeString(
-                    directory.resolve(id + ".yml"),
-                    Files.readString(configFile) + ROUTER_CONFIG.formatted(id, state, topics.get(release.route())));
-            return start(Tailrace.builder(file).parts(PartType.ROUTER));
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
+        Path file = writeConfig(id, ROUTER_CONFIG.formatted(id, state, topics.get(release.route())));
+        return start(Tailrace.builder(file).parts(PartType.ROUTER));
     }
 
-    Tailrace startExecutor(Release release) {
+    Tailrace startExecutor(Release release, int number) {
         Handlers.Builder handlers = Handlers.builder();
         release.handlers()
                 .forEach((handler, subscription) ->
                         handlers.add(new EffectHandler(handler.id(), subscription, Set.of(handler.event()))));
-        return start(Tailrace.builder(configFile).handlers(handlers.build()));
+        return start(Tailrace.builder(writeConfig("executor" + number, "")).handlers(handlers.build()));
+    }
+
+    private Path writeConfig(String process, String addition) {
+        String common = CONFIG.formatted(name, testbed.postgres.port(), testbed.broker.bootstrapServers(), process);
+        try {
+            return Files.writeString(directory.resolve(process + ".yml"), common + addition);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     private Tailrace start(Tailrace.Builder builder) {

@@ -21,7 +21,10 @@ final class Load implements AutoCloseable {
     /** A prime, so that each key gets each name unless the names are a multiple of it. */
     static final int KEYS = 13;
 
-    private static final int PAUSE_MS = 100;
+    /** The events come in bursts, because each Kafka transaction costs far more than an event. */
+    private static final int BURST = 5;
+
+    private static final int PAUSE_MS = 500;
     private static final long ID_PREFIX = 0x4000;
 
     private final BackgroundThreads thread = new BackgroundThreads();
@@ -62,8 +65,9 @@ final class Load implements AutoCloseable {
                                 .key("key-" + keyOf(number))
                                 .json("{}"));
                 connection.commit();
-                committed.incrementAndGet();
-                Wait.millis(PAUSE_MS);
+                if (committed.incrementAndGet() % BURST == 0) {
+                    Wait.millis(PAUSE_MS);
+                }
             }
         }
     }

@@ -46,7 +46,7 @@ final class SeedRun {
         effects = new EffectLedger(plan.events);
         routers = new Fleet(installation, "router", installation::startRouter, Health::isAvailable, Release::route);
         executors = new Fleet(
-                installation, "executor", (release, _) -> startExecutor(release), this::isExecutorUp, Release::handlers);
+                installation, "executor", this::startExecutor, this::isExecutorUp, Release::handlers);
         operator = new Operator(installation, executors, effects);
     }
 
@@ -55,7 +55,6 @@ final class SeedRun {
         Plan plan = new Plan(seed, releases);
         try (Installation installation = new Installation(testbed, seed, plan.topics(), cancelled)) {
             installation.log("starting with " + plan.first.handlers());
-            // Only the rows after the engine's first start are captured.
             Tailrace engine = installation.startEngine();
             installation.await(
                     "the engine to be ready",
@@ -173,8 +172,8 @@ final class SeedRun {
         };
     }
 
-    private Tailrace startExecutor(Release release) {
-        Tailrace executor = installation.startExecutor(release);
+    private Tailrace startExecutor(Release release, int number) {
+        Tailrace executor = installation.startExecutor(release, number);
         int next = load.committed() + 1;
         for (Handler handler : release.handlers().keySet()) {
             effects.owe(
