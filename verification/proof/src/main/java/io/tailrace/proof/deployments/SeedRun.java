@@ -21,6 +21,15 @@ final class SeedRun {
 
     private static final Duration LONGEST_PAUSE = Duration.ofSeconds(10);
 
+    /** How much a wait demands. */
+    private enum Demand {
+        /** The events of the subscriptions that lack no handler, and each move. */
+        UNHINDERED_EVENTS,
+        ALL_EVENTS,
+        /** Also that the operator has ended the pattern of each handler that is gone for good. */
+        EVERYTHING
+    }
+
     private final Plan plan;
     private final Installation installation;
     private final Load load;
@@ -71,16 +80,17 @@ final class SeedRun {
         try {
             routers.start(current, 2);
             executors.start(current, 2);
-            settle(true);
+            settle(Demand.ALL_EVENTS);
             for (Step step : plan.steps) {
                 installation.log("release %d at event %d: %s".formatted(deployed + 1, load.committed(), step.text()));
                 deploy(step);
                 deployed++;
             }
-            dwell();
+            // A pattern can be ended only once its events have waited, so the load goes on until then.
+            settle(Demand.EVERYTHING);
             load.close();
             routedUntil = load.committed();
-            awaitHandlers(true);
+            awaitHandlers(Demand.EVERYTHING);
             awaitRouted();
         } catch (Stalled | StartRefused e) {
             load.close();
@@ -104,7 +114,7 @@ final class SeedRun {
         Fate fate = step.fate();
         if (fate == Fate.DEPLOYED_AGAIN) {
             installation.log("first the present release must handle its events, despite the missing handlers");
-            settle(true);
+            settle(Demand.ALL_EVENTS);
             // The replay is printed while the handler is missing.
             operator.attend(current);
         }
@@ -148,7 +158,7 @@ final class SeedRun {
         }
         if (!old.handlers().equals(next.handlers())) {
             executors.rollOut(old, next, strategy, isAborted, this::dwell);
-            settle(fate == Fate.DEPLOYED_AGAIN);
+            settle(fate == Fate.DEPLOYED_AGAIN ? Demand.ALL_EVENTS : Demand.UNHINDERED_EVENTS);
         }
     }
 
@@ -198,18 +208,14 @@ final class SeedRun {
         installation.await("the load", () -> load.committed() >= until);
     }
 
-    private void settle(boolean isWhole) {
+    private void settle(Demand demand) {
         dwell();
-        awaitHandlers(isWhole);
+        awaitHandlers(demand);
         current.handlers().keySet().forEach(handler -> effects.owe(handler, load.committed() + 1));
     }
 
-    /**
-     * Waits until the release's handlers have had all events so far, while the operator attends.
-     *
-     * @param isWhole whether to wait also for the subscriptions that lack a handler, and for the end of retired patterns
-     */
-    private void awaitHandlers(boolean isWhole) {
+    /** Waits until the release's handlers have had the events so far, while the operator attends. */
+    private void awaitHandlers(Demand demand) {
         int until = load.committed();
         pauseNanos = FIRST_LOOK.toNanos();
         nextLookNanos = System.nanoTime() + pauseNanos;
@@ -219,7 +225,7 @@ final class SeedRun {
                 if (effects.hasDuplicates()) {
                     throw new Stalled("an effect exists twice");
                 }
-                if (awaited(isWhole, until).isEmpty()) {
+                if (awaited(demand, until).isEmpty()) {
                     return true;
                 }
                 if (System.nanoTime() - nextLookNanos >= 0) {
@@ -230,25 +236,25 @@ final class SeedRun {
                 return false;
             });
         } catch (Stalled e) {
-            List<String> awaited = awaited(isWhole, until);
+            List<String> awaited = awaited(demand, until);
             throw awaited.isEmpty() ? e : new Stalled(e.getMessage() + "; " + String.join(", and ", awaited));
         }
     }
 
     /** Describes what has yet to happen. */
-    private List<String> awaited(boolean isWhole, int until) {
+    private List<String> awaited(Demand demand, int until) {
         List<String> awaited = new ArrayList<>();
         current.handlers().forEach((handler, subscription) -> {
             if (effects.hasCaughtUp(handler, until)) {
                 operator.noteHome(handler, subscription);
             } else if (operator.awaitsMove(handler, current)) {
                 awaited.add("%s has not begun in %s".formatted(handler, subscription));
-            } else if (isWhole || !operator.lacksHandler(subscription, current)) {
+            } else if (demand != Demand.UNHINDERED_EVENTS || !operator.lacksHandler(subscription, current)) {
                 effects.demand(handler, until);
                 awaited.add("%s in %s lacks events".formatted(handler, subscription));
             }
         });
-        if (isWhole) {
+        if (demand == Demand.EVERYTHING) {
             operator.patternsToEnd().forEach(handler -> awaited.add("no printed command has ended " + handler));
         }
         return awaited;
