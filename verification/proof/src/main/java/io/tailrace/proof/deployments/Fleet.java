@@ -47,16 +47,11 @@ final class Fleet {
                 instances.add(new Instance(number, release, started.getLast()));
             }
         }
-        try {
-            installation.await(
-                    "a new " + type + " to be ready",
-                    () -> started.stream()
-                            .flatMap(part -> part.health().values().stream())
-                            .allMatch(isUp));
-        } catch (Stalled e) {
-            throw new Stalled(e.getMessage() + "; the health is "
-                    + started.stream().map(Tailrace::health).toList());
-        }
+        installation.await(
+                "a new " + type + " to be ready",
+                () -> started.stream()
+                        .flatMap(part -> part.health().values().stream())
+                        .allMatch(isUp));
     }
 
     /** Stops the oldest instances of a release. */

@@ -28,9 +28,11 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.NewTopic;
@@ -43,7 +45,10 @@ import picocli.CommandLine;
 final class Installation implements AutoCloseable {
 
     /** Twice the time for which an event waits for a missing handler. */
-    static final Duration TIMEOUT = Duration.ofMinutes(4);
+    private static final Duration TIMEOUT = Duration.ofMinutes(4);
+
+    /** A long wait prints this many progress lines. */
+    private static final int ROUNDS = 6;
 
     private static final int POLL_MS = 300;
 
@@ -119,8 +124,8 @@ final class Installation implements AutoCloseable {
         reader = sql.connect();
     }
 
-    Tailrace startEngine() {
-        return start(Tailrace.builder(writeConfig("engine", "")).parts(PartType.ENGINE));
+    void startEngine() {
+        start(Tailrace.builder(writeConfig("engine", "")).parts(PartType.ENGINE));
     }
 
     /** Routers with the same number share their id and their state directory, as a restarted router does. */
@@ -208,20 +213,38 @@ final class Installation implements AutoCloseable {
      * @throws Stalled after the timeout, or when a part has failed
      */
     void await(String what, BooleanSupplier condition) {
-        boolean holds = Wait.until(TIMEOUT, POLL_MS, () -> {
-            if (cancelled.getAsBoolean()) {
-                throw new ProofAbortedException("cancelled; nothing is proved");
+        for (int round = 0; round < ROUNDS; round++) {
+            if (Wait.until(TIMEOUT.dividedBy(ROUNDS), POLL_MS, () -> holds(condition))) {
+                return;
             }
-            running.forEach(part -> part.health().forEach((type, health) -> {
-                if (health.state() == Health.State.FAILED) {
-                    throw new Stalled("a running %s has failed: %s".formatted(type, health.detail()));
-                }
-            }));
-            return condition.getAsBoolean();
-        });
-        if (!holds) {
-            throw new Stalled("waited %d s in vain for %s".formatted(TIMEOUT.toSeconds(), what));
+            log("still waiting for " + what + describeHealth());
         }
+        throw new Stalled("waited %d s in vain for %s".formatted(TIMEOUT.toSeconds(), what));
+    }
+
+    private boolean holds(BooleanSupplier condition) {
+        if (cancelled.getAsBoolean()) {
+            throw new ProofAbortedException("cancelled; nothing is proved");
+        }
+        if (healthOfParts().anyMatch(part -> part.getValue().state() == Health.State.FAILED)) {
+            throw new Stalled("a part has failed" + describeHealth());
+        }
+        return condition.getAsBoolean();
+    }
+
+    private String describeHealth() {
+        return healthOfParts()
+                .filter(part -> !part.getValue().equals(Health.ready()))
+                .map(part -> "; %s is %s: %s"
+                        .formatted(
+                                part.getKey(),
+                                part.getValue().state(),
+                                part.getValue().detail()))
+                .collect(Collectors.joining());
+    }
+
+    private Stream<Map.Entry<String, Health>> healthOfParts() {
+        return running.stream().flatMap(part -> part.health().entrySet().stream());
     }
 
     /** Prints a progress line. It also goes to {@code verbs.log}, to show when each verb ran. */

@@ -24,13 +24,13 @@ final class Load implements AutoCloseable {
     /** The events come in bursts, because each Kafka transaction costs far more than an event. */
     private static final int BURST = 5;
 
-    private static final int PAUSE_MS = 500;
+    private static final int PAUSE_MS = 1_000;
     private static final long ID_PREFIX = 0x4000;
 
     private final BackgroundThreads thread = new BackgroundThreads();
     private final AtomicInteger committed = new AtomicInteger();
 
-    Load(SqlRunner sql, List<String> names) {
+    void start(SqlRunner sql, List<String> names) {
         thread.start("proof-load", () -> publish(sql, names));
     }
 

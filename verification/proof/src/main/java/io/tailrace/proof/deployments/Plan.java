@@ -5,6 +5,7 @@ import io.tailrace.proof.deployments.Step.Fate;
 import io.tailrace.proof.deployments.Step.Strategy;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -58,10 +59,10 @@ final class Plan {
         // The first draws of a plain Random are alike for neighbouring seeds.
         random = new Random(new SplittableRandom(seed).nextLong());
         events = IntStream.range(0, 4 + releases).mapToObj(i -> "shop.e" + i).toList();
-        // Three subscriptions with two handlers each. The first and the last share an event.
-        for (int i = 0; i < 3; i++) {
+        // Two subscriptions with three handlers each, which share one event.
+        for (int i = 0; i < 2; i++) {
             String name = newSubscription();
-            for (int event : List.of(2 * i, (2 * i + 1) % 5)) {
+            for (int event : List.of(2 * i, 2 * i + 1, 2 * i + 2)) {
                 current = new Change.Add(newHandler(events.get(event), Beginning.RETAINED), name).applyTo(current);
             }
         }
@@ -91,6 +92,10 @@ final class Plan {
 
     private Optional<? extends Change> draw(Kind kind) {
         List<String> free = shuffled(current.subscriptions().stream().filter(name -> !reserved.contains(name)));
+        if (kind == Kind.ADD_HANDLER || kind == Kind.REMOVE_HANDLER) {
+            // This leaves the other subscriptions to the other changes.
+            free.sort(Comparator.comparing(name -> !lacking.contains(name)));
+        }
         // A subscription keeps a handler, because one without any is a removed subscription.
         Optional<Handler> spare = free.stream()
                 .filter(name -> current.handlersOf(name).size() > 1)

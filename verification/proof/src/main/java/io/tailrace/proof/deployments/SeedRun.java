@@ -62,15 +62,10 @@ final class SeedRun {
     static Findings run(Testbed testbed, long seed, int releases, BooleanSupplier cancelled)
             throws IOException, SQLException {
         Plan plan = new Plan(seed, releases);
-        try (Installation installation = new Installation(testbed, seed, plan.topics(), cancelled)) {
+        try (Installation installation = new Installation(testbed, seed, plan.topics(), cancelled);
+                Load load = new Load()) {
             installation.log("starting with " + plan.first.handlers());
-            Tailrace engine = installation.startEngine();
-            installation.await(
-                    "the engine to be ready",
-                    () -> engine.health().values().stream().allMatch(Health::isReady));
-            try (Load load = new Load(installation.sql, plan.events)) {
-                return new SeedRun(plan, installation, load).deployAndCheck(new Findings(seed));
-            }
+            return new SeedRun(plan, installation, load).deployAndCheck(new Findings(seed));
         }
     }
 
@@ -78,8 +73,11 @@ final class SeedRun {
         int routedUntil = 0;
         int deployed = 0;
         try {
-            routers.start(current, 2);
+            installation.startEngine();
+            // This order is the quickest, because no router has to confirm the first subscriptions.
             executors.start(current, 2);
+            routers.start(current, 2);
+            load.start(installation.sql, plan.events);
             settle(Demand.ALL_EVENTS);
             for (Step step : plan.steps) {
                 installation.log("release %d at event %d: %s".formatted(deployed + 1, load.committed(), step.text()));
@@ -202,9 +200,9 @@ final class SeedRun {
         return health.isAvailable() || (isMoving && health.state() == Health.State.WAITING);
     }
 
-    /** Lets the load publish each name twice. */
+    /** Lets the load publish each name. */
     private void dwell() {
-        int until = load.committed() + 2 * plan.events.size();
+        int until = load.committed() + plan.events.size() + 1;
         installation.await("the load", () -> load.committed() >= until);
     }
 
