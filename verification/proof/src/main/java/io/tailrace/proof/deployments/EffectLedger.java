@@ -64,13 +64,7 @@ final class EffectLedger {
     /** @param all every effect so far, in the order of the runs */
     void update(List<Effect> all) {
         effects = all;
-        for (Effect effect : all) {
-            // An executor can run a handler before its start has returned.
-            Handler handler = byId.get(effect.handler());
-            if (handler != null) {
-                account(handler).handled.set(effect.event());
-            }
-        }
+        all.forEach(effect -> account(handlerOf(effect)).handled.set(effect.event()));
     }
 
     boolean hasCaughtUp(Handler handler, int until) {
@@ -93,7 +87,7 @@ final class EffectLedger {
         // The latest event of each key, for each handler and for each subscription.
         Map<String, Integer> latest = new HashMap<>();
         for (Effect effect : effects) {
-            Handler handler = byId.get(effect.handler());
+            Handler handler = handlerOf(effect);
             String text = "event %d in %s of %s".formatted(effect.event(), handler, effect.subscription());
             if (!seen.add(List.of(effect.handler(), effect.event()))) {
                 findings.violation(Findings.Violation.DUPLICATED, text);
@@ -102,9 +96,11 @@ final class EffectLedger {
                 if (!moved.contains(handler)) {
                     lanes.add(lane(effect.subscription(), effect.event()));
                 }
-                int newest = lanes.stream()
-                        .mapToInt(lane -> latest.merge(lane, effect.event(), Math::max))
-                        .reduce(0, Math::max);
+                int newest = 0;
+                for (String lane : lanes) {
+                    newest = Math.max(newest, latest.getOrDefault(lane, 0));
+                    latest.merge(lane, effect.event(), Math::max);
+                }
                 if (newest > effect.event()) {
                     findings.violation(Findings.Violation.ORDER_VIOLATIONS, text + " ran after event " + newest);
                 }
@@ -129,6 +125,10 @@ final class EffectLedger {
 
     private static String lane(Object owner, int event) {
         return owner + "/" + Load.keyOf(event);
+    }
+
+    private Handler handlerOf(Effect effect) {
+        return requireNonNull(byId.get(effect.handler()));
     }
 
     private Account account(Handler handler) {
