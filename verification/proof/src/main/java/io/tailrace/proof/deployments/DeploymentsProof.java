@@ -19,7 +19,7 @@ import java.util.stream.IntStream;
 
 /**
  * Runs the proof of deployments for consecutive seeds. They share one pair of servers and run side by side, because a
- * seed mostly waits.
+ * seed often waits.
  *
  * @param seed the first seed
  * @param releases how many each seed draws; those that deploy a change again come on top

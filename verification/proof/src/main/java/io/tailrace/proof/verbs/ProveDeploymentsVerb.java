@@ -39,8 +39,8 @@ final class ProveDeploymentsVerb extends AbstractProofVerb {
     @Option(
             names = "--parallel",
             paramLabel = "<number>",
-            defaultValue = "3",
-            description = "How many seeds run at a time (default: 3).")
+            defaultValue = "2",
+            description = "How many seeds run at a time (default: 2). Allow a core for each.")
     private int parallel;
 
     @Override

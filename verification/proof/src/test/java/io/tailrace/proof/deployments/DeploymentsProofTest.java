@@ -13,8 +13,8 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("servers")
 class DeploymentsProofTest {
 
-    /** This seed sets events aside both after a rollback and after a removal, and waits for both at once. */
-    private static final long SEED = 4;
+    /** This seed sets events aside after an aborted canary and a removal, and needs a move and a rename too. */
+    private static final long SEED = 147;
 
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     Path directory;
