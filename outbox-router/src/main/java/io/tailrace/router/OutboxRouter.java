@@ -138,6 +138,7 @@ public final class OutboxRouter implements Part {
         RulesKeeper rules = new RulesKeeper(config, clock, () -> state.health().state() == State.FAILED);
         state.start();
         rulesKeeper = rules;
+        history.activity().watchAwaitedServices(rules::awaitedServices);
         history.start(() -> startOrRetry(rules));
     }
 

@@ -11,6 +11,8 @@ import io.tailrace.kafka.topic.RecordedRules;
 import io.tailrace.kafka.topic.RecordedRules.Entries;
 import io.tailrace.kafka.topic.RecordedRules.RouterFile;
 import io.tailrace.kafka.topic.RouterRules;
+import io.tailrace.router.RulesArbiter.Support;
+import io.tailrace.router.RulesArbiter.Verdict;
 import io.tailrace.router.routing.ReloadableRoutes;
 import io.tailrace.router.routing.RoutingTable;
 import io.tailrace.router.streams.RouterGroupMembership;
@@ -18,9 +20,7 @@ import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -38,26 +38,20 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Makes a router follow the {@linkplain RecordedRules recorded rules}, and records those of its own file when they prevail.
- * New rules prevail at once. Rules that were replaced prevail only when no running router <em>confirms</em> the record by
- * having it in its file. See docs/design/router.md.
+ * {@link RulesArbiter} has the table of those cases. See docs/design/router.md.
  *
  * <table>
  * <caption>Races</caption>
  * <tr><td>Two routers roll back at once</td><td>Each describes its file before it reads, so one sees both files</td></tr>
  * <tr><td>Two routers record at once</td><td>Each reads again, and follows the later record</td></tr>
  * <tr><td>A router has yet to join the group</td><td>It counts as running for a while after it describes its file</td></tr>
+ * <tr><td>A router reads while another records</td><td>The order of deployments is written first, so nothing is undone</td></tr>
  * </table>
  *
  * <p>Thread-safe. A step holds the lock while it waits for Kafka, so health, reloads and the shutdown do not take it.
  */
 final class RulesKeeper {
     private static final Logger LOG = LoggerFactory.getLogger(RulesKeeper.class);
-
-    /** How long a router counts as running before it is a member of the group. */
-    private static final Duration JOIN_TIME = Duration.ofSeconds(30);
-
-    /** How long the routers that confirm the record may all be away, so that a restart is no rollback. */
-    private static final Duration RESTART_TIME = Duration.ofSeconds(45);
 
     private static final Duration INTERVAL = Duration.ofSeconds(5);
     private static final Duration OVERRULED_INTERVAL = Duration.ofSeconds(2);
@@ -70,6 +64,9 @@ final class RulesKeeper {
     private static final String REMEDY =
             ". Deploy the current file and contracts here, or complete the rollback on all routers";
 
+    private static final String WAIT_REMEDY = ". Give each service a namespace of its own, or deploy the same routes,"
+            + " router.retry and contracts to all routers. If the awaited sources are gone for good, restart this router";
+
     /** @param pending reaches zero after the first step with these rules */
     private record Stated(RouterRules rules, CountDownLatch pending) {}
 
@@ -79,14 +76,6 @@ final class RulesKeeper {
         ROUTING,
         /** It cannot follow the record, and so takes no partitions. */
         STANDBY
-    }
-
-    /** The best that can be said of some router that confirms the record. */
-    private enum Support {
-        MEMBER,
-        /** It has described its file recently, but is no member of the group yet. */
-        JOINING,
-        NONE
     }
 
     private final TailraceConfig config;
@@ -107,14 +96,15 @@ final class RulesKeeper {
     /** Why the file's rules do not apply; empty if they do. */
     private volatile String remark = "";
 
+    /** Names the sources whose rules wait, and those of the other services that they wait for. */
+    private volatile Optional<String> awaitedServices = Optional.empty();
+
     // Guarded by this.
+    private final RulesArbiter arbiter;
     private Role role = Role.STARTING;
     private RouterRules inEffect;
     private RouterRules lastRecord;
     private Optional<String> digestOfLastRun = Optional.empty();
-
-    /** Since when each step has found no member of the group that confirms the record. */
-    private @Nullable Instant unconfirmedSince;
 
     /**
      * @param hasFailed whether the router has ended, as when a successor with its instance id has fenced it
@@ -130,6 +120,7 @@ final class RulesKeeper {
         this.stated = new Stated(inEffect, new CountDownLatch(1));
         this.routes = new ReloadableRoutes(compile(inEffect));
         this.id = RouterGroupMembership.instanceIdPrefix(config);
+        this.arbiter = new RulesArbiter(id);
     }
 
     /** The routes in effect. Nothing may use them before {@link #start}. */
@@ -188,11 +179,15 @@ final class RulesKeeper {
         return health.equals(Health.ready()) ? new Health(health.state(), remark) : health;
     }
 
+    /** Says for which other services the rules of the file wait, if they do. */
+    Optional<String> awaitedServices() {
+        return awaitedServices;
+    }
+
     /** Ends the time in which this router counts as running without being a member. Call it after the group is left. */
     void withdraw() {
         isWithdrawn = true;
-        Instant described = describedAt;
-        if (described == null || !isRecent(described)) {
+        if (!isDescribedWithin(RulesArbiter.JOIN_TIME)) {
             return;
         }
         Thread writer = Daemons.start("tailrace-router-withdraw", () -> {
@@ -233,8 +228,7 @@ final class RulesKeeper {
         try {
             settle(own.rules(), own.pending().getCount() > 0);
         } catch (KafkaException e) {
-            // After an outage, the other routers need time to come back.
-            unconfirmedSince = null;
+            arbiter.restartTimers();
             throw e;
         }
         if (role == Role.ROUTING && (isFirst || !inEffect.equals(before) || !topology.isOn())) {
@@ -251,11 +245,45 @@ final class RulesKeeper {
 
     /** @param isFresh whether the router has just started or reloaded with these rules */
     private void settle(RouterRules own, boolean isFresh) {
+        Entries entries = describeAndRead(own, isFresh);
+        RouterRules current = entries.current().orElse(own);
+        if (role == Role.STARTING) {
+            requireSameService(own, current);
+            deleteFilesOfStoppedRouters(entries);
+        }
+        if (isFresh) {
+            arbiter.onStartOrReload(role != Role.STARTING || !digestOfLastRun.equals(Optional.of(own.digest())));
+        }
+        if (own.digest().equals(current.digest())) {
+            if (isFresh && !current.sources().containsAll(own.sources())) {
+                recorded.write(current.withSourcesOf(own));
+            }
+            follow(entries, own, Support.MEMBER, List.of());
+            return;
+        }
+        Set<String> members = RouterGroupMembership.routers(config);
+        switch (arbiter.decide(own, entries, members, role == Role.STANDBY, clock.instant())) {
+            case Verdict.Follow(Support support, List<String> awaited) -> follow(entries, own, support, awaited);
+            case Verdict.Replace(RulesArbiter.Case reason, List<String> absent) -> {
+                describe(own);
+                recorded.writeDisplaced(absent, current);
+                recorded.writeOrder(reason.orderAfter(entries, own));
+                recorded.write(own.withSourcesOf(current));
+                LOG.info("Recorded the rules of this router's file: case={} digest={}", reason, own.digest());
+                arbiter.onConfirmed();
+                follow(recorded.read(), own, Support.JOINING, List.of());
+            }
+        }
+    }
+
+    /** Returns entries that describe this router's file, have a record, and give the record a place in the order. */
+    private Entries describeAndRead(RouterRules own, boolean isFresh) {
         if (describedAt == null) {
             digestOfLastRun =
                     Optional.ofNullable(recorded.read().files().get(id)).map(RouterFile::digest);
         }
-        if (isFresh) {
+        // A standby is no member, so only its entry shows that it runs.
+        if (isFresh || (role == Role.STANDBY && !isDescribedWithin(RulesArbiter.JOIN_TIME.dividedBy(2)))) {
             describe(own);
         }
         Entries entries = recorded.read();
@@ -268,79 +296,49 @@ final class RulesKeeper {
             entries = recorded.read();
         }
         RouterRules current = entries.current().orElse(own);
-        if (role == Role.STARTING) {
-            requireSameService(own, current);
-            deleteFilesOfStoppedRouters(entries);
+        if (!entries.order().contains(current.digest())) {
+            // These are the first rules, or a router of 0.8 has deployed them.
+            recorded.writeOrder(entries.orderEndingWith(current));
+            entries = recorded.read();
         }
-        Support support = Support.MEMBER;
-        if (!own.digest().equals(current.digest())) {
-            Set<String> members = RouterGroupMembership.routers(config);
-            support = supportOf(current, entries, members);
-            boolean isAbandoned =
-                    countAbsence(support != Support.MEMBER && current.digest().equals(lastRecord.digest()))
-                            && (role == Role.STANDBY || members.contains(id));
-            // After a reboot of all routers, the outdated one may be the first.
-            boolean isChanged = role != Role.STARTING || !digestOfLastRun.equals(Optional.of(own.digest()));
-            boolean isDeployed =
-                    isFresh && (own.isNewAfter(current, entries.known()) || (isChanged && support == Support.NONE));
-            if (!isOtherService(own, current) && (isDeployed || isAbandoned)) {
-                describe(own);
-                recorded.write(own.withSourcesOf(current));
-                current = recorded.read().current().orElse(own);
-                support = Support.JOINING;
-            }
-        } else if (isFresh && !current.sources().containsAll(own.sources())) {
-            recorded.write(current.withSourcesOf(own));
-        }
-        if (own.digest().equals(current.digest())) {
-            unconfirmedSince = null;
-        }
-        lastRecord = current;
-        follow(current, own, support);
+        return entries;
     }
 
     private boolean isDescribed(RouterRules own, Entries entries) {
         return Optional.ofNullable(entries.files().get(id))
-                .map(RouterFile::digest)
-                .equals(Optional.of(own.digest()));
+                .filter(file -> file.has(own))
+                .isPresent();
     }
 
-    /** The entry with this router's id may be that of another process, which was refused for having the same id. */
-    private Support supportOf(RouterRules current, Entries entries, Set<String> members) {
-        Map<String, RouterFile> confirming = new HashMap<>(entries.files());
-        confirming.remove(id);
-        confirming.values().removeIf(file -> !file.digest().equals(current.digest()));
-        if (!Collections.disjoint(confirming.keySet(), members)) {
-            return Support.MEMBER;
+    private void follow(Entries entries, RouterRules own, Support support, List<String> awaited) {
+        RouterRules current = entries.current().orElse(own);
+        boolean isOwn = own.digest().equals(current.digest());
+        lastRecord = current;
+        if (isOwn) {
+            arbiter.onConfirmed();
+            recorded.deleteDisplaced(own.sources().stream()
+                    .filter(entries.displaced()::containsKey)
+                    .toList());
         }
-        return confirming.values().stream().anyMatch(file -> isRecent(file.writtenAt()))
-                ? Support.JOINING
-                : Support.NONE;
-    }
-
-    /** Returns whether the absence has outlasted a restart. */
-    private boolean countAbsence(boolean isAbsent) {
-        Instant now = clock.instant();
-        Instant since = unconfirmedSince == null ? now : unconfirmedSince;
-        unconfirmedSince = isAbsent ? since : null;
-        return isAbsent && !now.isBefore(since.plus(RESTART_TIME));
-    }
-
-    private void follow(RouterRules current, RouterRules own, Support support) {
+        awaitedServices = awaited.isEmpty()
+                ? Optional.empty()
+                : Optional.of("rules of %s wait for the routers of %s".formatted(own.sources(), awaited));
+        String remedy =
+                awaitedServices.map(wait -> ". The " + wait + WAIT_REMEDY).orElse(REMEDY);
         Optional<String> obstacle = obstacleTo(current, own);
         if (obstacle.isEmpty()) {
             route(current);
             setRemark(
-                    own.digest().equals(current.digest())
+                    isOwn
                             ? ""
                             : "this router follows the routes that another router has recorded, and not those of its file"
-                                    + REMEDY);
+                                    + remedy);
         } else if (support == Support.MEMBER || role != Role.ROUTING) {
             role = Role.STANDBY;
-            setRemark("this router takes no partitions, because " + obstacle.get() + REMEDY);
+            setRemark("this router takes no partitions, because " + obstacle.get() + remedy);
         } else {
             setRemark("this router keeps the partitions only until another can take them, because " + obstacle.get()
-                    + REMEDY);
+                    + remedy);
         }
     }
 
@@ -372,12 +370,8 @@ final class RulesKeeper {
         remark = next;
     }
 
-    private static boolean isOtherService(RouterRules own, RouterRules current) {
-        return !own.digest().equals(current.digest()) && Collections.disjoint(own.sources(), current.sources());
-    }
-
     private void requireSameService(RouterRules own, RouterRules current) {
-        if (isOtherService(own, current)) {
+        if (own.isOfOtherServiceThan(current)) {
             throw new StartRefused(("The routers of the namespace %s follow the routes and contracts of a file with the"
                             + " sources %s. This file has other rules and the sources %s, so it seems to belong to"
                             + " another service. Give that service a namespace of its own. If the sources belong"
@@ -407,9 +401,9 @@ final class RulesKeeper {
         recorded.writeFile(id, own, now);
     }
 
-    /** The time may come from a clock that is ahead. */
-    private boolean isRecent(Instant time) {
-        return Duration.between(time, clock.instant()).abs().compareTo(JOIN_TIME) < 0;
+    private boolean isDescribedWithin(Duration limit) {
+        Instant described = describedAt;
+        return described != null && RulesArbiter.isWithin(limit, described, clock.instant());
     }
 
     private RoutingTable compile(RouterRules rules) {

@@ -10,6 +10,7 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.ConfigReader;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.kafka.topic.RecordedRules;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import io.tailrace.testkit.TopicReader;
@@ -20,6 +21,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -141,6 +143,60 @@ class OneSetOfRulesTest {
         assertRoutesTo("v2");
     }
 
+    @Test
+    @Tag("long")
+    void newestRoutesApplyAgainWhenTheirRouterIsBack() {
+        start("blue", "v1");
+        start("green", "v2");
+        awaitReady();
+        awaitOverruled("blue");
+
+        stop("green");
+        awaitOverruled();
+        assertRoutesTo("v1");
+
+        start("green", "v2");
+        awaitOverruled("blue");
+        assertRoutesTo("v2");
+    }
+
+    @Test
+    @Tag("long")
+    void routesOfASecondServiceWaitUntilTheFirstHasThemToo() {
+        start("a", "v1", "shop");
+        start("b", "v1", "billing");
+        awaitReady();
+
+        reload("b", "v2");
+        awaitOverruled("b");
+        assertRoutesTo("v1");
+        assertThat(router("b").health().detail()).contains("[billing] wait for the routers of [shop]");
+
+        stop("a");
+        start("a", "v2", "shop");
+        awaitOverruled();
+        assertRoutesTo("v2");
+    }
+
+    @Test
+    @Tag("long")
+    void serviceThatWasDownDuringAnothersDeploymentGetsItsRoutesBack() {
+        start("a", "v1", "shop");
+        start("b", "v1", "billing");
+        stop("a");
+        reload("b", "v2");
+        TailraceConfig deployed = config("b", "v2", "billing");
+        await().pollInterval(Duration.ofSeconds(2))
+                .atMost(TIMEOUT.multipliedBy(2))
+                .until(() -> new RecordedRules(deployed)
+                        .routes()
+                        .equals(Optional.of(deployed.router().routes())));
+
+        start("a", "v1", "shop");
+        awaitOverruled("b");
+        assertRoutesTo("v1");
+    }
+
     private void start(String id, String file) {
         start(id, file, "shop");
     }
@@ -168,6 +224,16 @@ class OneSetOfRulesTest {
         await().atMost(TIMEOUT)
                 .until(() ->
                         routers.values().stream().allMatch(each -> each.health().isReady()));
+    }
+
+    /** Waits until all routers are ready, and just these say that they do not follow their own files. */
+    private void awaitOverruled(String... ids) {
+        await().atMost(TIMEOUT.multipliedBy(2)).untilAsserted(() -> {
+            assertThat(routers.values()).allMatch(each -> each.health().isReady());
+            assertThat(routers.keySet())
+                    .filteredOn(id -> router(id).health().detail().contains("not those of its file"))
+                    .containsExactlyInAnyOrder(ids);
+        });
     }
 
     /** Whether some router says that it does not follow its own file. */

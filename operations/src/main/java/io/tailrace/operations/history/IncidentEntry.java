@@ -67,6 +67,7 @@ public record IncidentEntry(Reporter reporter, Incident incident, boolean ongoin
                     case DEAD_LETTERS -> name() + " got dead letters: " + detail;
                     case AWAITS_SOURCE ->
                         "Scheduled commands " + (ongoing ? "wait" : "waited") + " for the engine of " + detail;
+                    case AWAITS_SERVICE -> part() + " reported that the " + detail;
                 });
     }
 

@@ -35,6 +35,22 @@ final class RouterConcerns {
                 .toList();
     }
 
+    /** Names the sources whose routes or contracts do not apply, because they would replace another service's. */
+    static List<Concern> ofWaitingRules(List<IncidentEntry> incidents) {
+        return incidents.stream()
+                .filter(entry -> entry.ongoing() && entry.kind() == Incident.Kind.AWAITS_SERVICE)
+                .map(entry -> SafeText.singleLine(entry.incident().cause().detail()))
+                .distinct()
+                .map(wait -> Concern.of(
+                        Concern.Kind.RULES_WAITING,
+                        "The " + wait,
+                        "All routers of a namespace follow one set of rules, and these would replace another service's."
+                                + " Give each service a namespace of its own, or deploy the same routes, router.retry and"
+                                + " contracts to all routers. If the awaited sources are gone for good, restart the router"
+                                + " that waits, and its rules apply 45 s later."))
+                .toList();
+    }
+
     private static Optional<FlowReport.State> engineOf(String source, FlowReport flow) {
         return flow.stages().stream()
                 .filter(stage -> stage.place().part().equals(Reporter.ENGINE))

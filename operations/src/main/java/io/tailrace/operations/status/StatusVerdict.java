@@ -55,6 +55,7 @@ public record StatusVerdict(Concern headline, List<Concern> others, FlowReport f
         inquiry.checkRows(readings, flow, now);
         inquiry.checkLosses(readings);
         inquiry.concerns.addAll(RouterConcerns.ofAwaitedSources(config, inquiry.incidents, flow));
+        inquiry.concerns.addAll(RouterConcerns.ofWaitingRules(inquiry.incidents));
         readings.tooFewBrokers()
                 .ifPresent(
                         found -> inquiry.concerns.add(Concern.of(Kind.TOO_FEW_BROKERS, found.title(), found.remedy())));

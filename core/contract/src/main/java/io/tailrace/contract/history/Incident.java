@@ -30,11 +30,16 @@ public record Incident(Cause cause, Instant since, Instant until) {
         /** Rows became dead letters. The detail is the reason. */
         DEAD_LETTERS,
         /** Overdue commands waited in a router for their source's engine. The detail is their {@code ce_source}. */
-        AWAITS_SOURCE;
+        AWAITS_SOURCE,
+        /** A router's rules waited for another service's routers. The detail names the sources of both. */
+        AWAITS_SERVICE;
 
         /** Whether the incident is a state that holds until it ends, rather than one or more moments. */
         public boolean isState() {
-            return this == WAITING || this == FAILED || this == PAUSED || this == AWAITS_SOURCE;
+            return switch (this) {
+                case WAITING, FAILED, PAUSED, AWAITS_SOURCE, AWAITS_SERVICE -> true;
+                default -> false;
+            };
         }
 
         /** How long a cause must be absent before its return is a new incident. */

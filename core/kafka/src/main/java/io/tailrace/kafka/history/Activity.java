@@ -15,6 +15,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
@@ -31,6 +32,7 @@ public final class Activity {
 
     private final Map<String, Supplier<Map<String, PauseKind>>> pausesByChannel = new ConcurrentHashMap<>();
     private volatile Supplier<List<String>> awaitedSources = List::of;
+    private volatile Supplier<Optional<String>> awaitedServices = Optional::empty;
     private Counts counts = new Counts();
 
     record Counts(Map<Subject, OutcomeCounts> tallies, Set<Cause> failures) {
@@ -84,6 +86,11 @@ public final class Activity {
         awaitedSources = sources;
     }
 
+    /** @param wait says for which other services a router's rules wait, without blocking */
+    public void watchAwaitedServices(Supplier<Optional<String>> wait) {
+        awaitedServices = wait;
+    }
+
     /** Adds the counts to another activity, and starts again at zero. */
     public void moveTo(Activity other) {
         Counts taken = take();
@@ -103,6 +110,7 @@ public final class Activity {
         pausesByChannel.forEach((channel, pauses) -> pauses.get()
                 .forEach((name, kind) -> causes.add(new Cause(Kind.PAUSED, subject(channel, name), kind.text()))));
         awaitedSources.get().forEach(source -> causes.add(Cause.ofPart(Kind.AWAITS_SOURCE, source)));
+        awaitedServices.get().ifPresent(wait -> causes.add(Cause.ofPart(Kind.AWAITS_SERVICE, wait)));
         return causes;
     }
 

@@ -15,6 +15,7 @@ import io.tailrace.contract.route.PartitionKey;
 import java.net.URLDecoder;
 import java.net.URLEncoder;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -78,6 +79,11 @@ public record RouterRules(RoutesConfig routes, RetryPolicy retry, String contrac
                 && (current.contracts.equals(contracts) || known.stream().noneMatch(each -> each.endsWith(contracts)));
     }
 
+    /** Whether these rules differ from the current ones, and none of their sources has ever stated those. */
+    public boolean isOfOtherServiceThan(RouterRules current) {
+        return !digest().equals(current.digest()) && Collections.disjoint(sources, current.sources);
+    }
+
     String text() {
         return Stream.concat(Stream.of(line(sources.toArray())), lines(contracts))
                 .collect(Collectors.joining("\n"));
@@ -86,11 +92,7 @@ public record RouterRules(RoutesConfig routes, RetryPolicy retry, String contrac
     /** Returns empty if the text has an unknown form. */
     static Optional<RouterRules> parse(String text) {
         try {
-            List<List<String>> lines = text.lines()
-                    .map(line -> Stream.of(line.split(" ", -1))
-                            .map(field -> URLDecoder.decode(field, UTF_8))
-                            .toList())
-                    .toList();
+            List<List<String>> lines = text.lines().map(RouterRules::fields).toList();
             List<String> common = lines.get(1);
             RoutesConfig routes = new RoutesConfig(
                     RoutesConfig.Default.valueOf(common.get(0)),
@@ -161,10 +163,16 @@ public record RouterRules(RoutesConfig routes, RetryPolicy retry, String contrac
         return Optional.of(text).filter(each -> !each.isEmpty());
     }
 
-    private static String line(Object... fields) {
+    static String line(Object... fields) {
         return Stream.of(fields)
                 .map(field -> URLEncoder.encode(String.valueOf(field), UTF_8))
                 .collect(Collectors.joining(" "));
+    }
+
+    static List<String> fields(String line) {
+        return Stream.of(line.split(" ", -1))
+                .map(field -> URLDecoder.decode(field, UTF_8))
+                .toList();
     }
 
     private static String hash(Stream<String> lines) {

@@ -109,7 +109,7 @@ final class TimeChart {
     static Ui.Tone tone(IncidentEntry incident) {
         return switch (incident.kind()) {
             case STARTED, STOPPED, TOOK_OVER -> Ui.Tone.MUTED;
-            case WAITING, PAUSED, FAILING, AWAITS_SOURCE -> Ui.Tone.WARN;
+            case WAITING, PAUSED, FAILING, AWAITS_SOURCE, AWAITS_SERVICE -> Ui.Tone.WARN;
             case SILENT, FAILED, DEAD_LETTERS -> Ui.Tone.BAD;
         };
     }

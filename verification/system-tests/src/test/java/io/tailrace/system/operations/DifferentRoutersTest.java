@@ -10,6 +10,7 @@ import io.tailrace.kafka.topic.RecordedRules;
 import io.tailrace.kafka.topic.RouterRules;
 import io.tailrace.router.OutboxRouter;
 import io.tailrace.router.streams.RouterGroupMembership;
+import io.tailrace.system.fixture.PipelineSettings;
 import io.tailrace.system.fixture.PipelineStage;
 import io.tailrace.system.fixture.TestPipeline;
 import io.tailrace.testkit.RealParts;
@@ -21,13 +22,15 @@ import java.sql.SQLException;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.Map;
+import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs routers whose contracts differ, and verbs whose file lacks the routes. */
+/** Runs routers whose contracts or sources differ, and verbs whose file lacks the routes. */
 @RealParts
 @Tag("long")
 class DifferentRoutersTest {
@@ -100,6 +103,30 @@ class DifferentRoutersTest {
         assertThat(new RecordedRules(pipeline.config()).routes())
                 .contains(routers.router().routes());
         assertThat(pipeline.run("verify")).contains("Clean");
+    }
+
+    @Test
+    void statusSaysThatTheRulesOfASecondServiceWait() throws SQLException {
+        pipeline.start(PipelineStage.ENGINE, PipelineStage.ROUTER);
+        UnaryOperator<PipelineSettings> billing = settings -> settings.with("source.database", "billing")
+                .with("router.instance-id", "billing")
+                .with("router.state-directory", directory.resolve("billing").toString());
+        TailraceConfig rerouted = pipeline.config(settings -> billing.apply(settings)
+                .route("order.*", Map.of("topic", pipeline.stack().namespace() + ".billing")));
+        try (OutboxRouter second = start(pipeline.config(billing))) {
+            second.reload(rerouted.router());
+
+            awaitStatus(status -> status.contains("rules of [billing] wait"));
+            assertThat(pipeline.run("status")).contains("namespace");
+            assertDelivers("{}", 1);
+
+            second.reload(pipeline.config(billing).router());
+            awaitStatus(status -> !status.contains("rules of [billing] wait"));
+        }
+    }
+
+    private void awaitStatus(Predicate<String> condition) {
+        await().pollInterval(Duration.ofSeconds(5)).atMost(TIMEOUT).until(() -> pipeline.run("status"), condition);
     }
 
     private void assertDelivers(String payload, int total) throws SQLException {
