@@ -270,7 +270,7 @@ public final class ExecutorPart implements Part {
                 new SubscriptionSource(release, subscription, channel, () -> workers.startedConsumer() != null, clock);
         channel.open(
                 source,
-                new ChannelHandlers(subscription.name(), handlers, webhook),
+                new ChannelHandlers(subscription.name(), handlers, webhook, subscription::events),
                 null,
                 pool.openChannel(subscription.name()),
                 clock);

@@ -6,7 +6,6 @@ import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.format.Contracts;
 import io.tailrace.contract.name.NamePattern;
-import io.tailrace.contract.name.RowName;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.record.Place;
 import io.tailrace.executor.claim.ClaimRequest;
@@ -154,7 +153,7 @@ public final class FastPath implements AutoCloseable {
         this.contracts = configured.contracts().contracts();
         Channel channel = Channel.of(
                 config,
-                new ChannelHandlers(subscription, handlers),
+                new ChannelHandlers(subscription, handlers, null, this.subscription::events),
                 new KnownSecrets(config.redact(), tables),
                 clock,
                 () -> 0.5);
@@ -244,15 +243,11 @@ public final class FastPath implements AutoCloseable {
     private Dispatched dispatchOne(DataSource connections, OutboxRow event, Map<String, PauseEntry> pauses) {
         UUID id = event.id();
         String eventName = event.name();
-        boolean subscribed = event.version().isPresent()
-                && subscription.takes(
-                        RowName.event(eventName).name().orElseThrow(),
-                        event.version().getAsInt());
         ChannelHandlers handlers = runner.channel().handlers();
         boolean hasHandler = handlers.find(EventContent.of(event)).isPresent()
                 && NamePattern.best(subscription.missing().switchedOff().keySet(), eventName)
                         .isEmpty();
-        if (!subscribed || !hasHandler) {
+        if (event.version().isEmpty() || !hasHandler) {
             return withOutcome(id, Outcome.NOT_TAKEN);
         }
         if (pauseTable.isPaused(pauses, eventName, event.origin().tenantId()) || limits.isLimited(eventName)) {

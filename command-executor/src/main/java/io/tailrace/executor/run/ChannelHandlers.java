@@ -41,12 +41,20 @@ import org.jspecify.annotations.Nullable;
  *
  * @param channel {@code commands}, or the name of a subscription
  * @param webhook gets all events of the subscription, in place of event handlers
+ * @param patterns any other event has no handler here
  */
 public record ChannelHandlers(
-        String channel, Handlers handlers, @Nullable ExternalHandler webhook) {
+        String channel, Handlers handlers, @Nullable ExternalHandler webhook, OwnPatterns patterns) {
 
+    /** For commands, and for a caller that selects the events itself. */
     public ChannelHandlers(String channel, Handlers handlers) {
-        this(channel, handlers, null);
+        this(channel, handlers, null, OwnPatterns.ALL);
+    }
+
+    /** @param patterns those that this executor may run now; asked for each event, so it must answer at once */
+    public ChannelHandlers(
+            String channel, Handlers handlers, @Nullable ExternalHandler webhook, Supplier<List<String>> patterns) {
+        this(channel, handlers, webhook, new OwnPatterns(patterns));
     }
 
     public boolean hasWebhook() {
@@ -61,7 +69,7 @@ public record ChannelHandlers(
     public boolean hasHandler(String name) {
         return isCommands()
                 ? handlers.find(name).isPresent()
-                : hasWebhook() || handlers.events().handles(channel, name);
+                : patterns.take(name) && (hasWebhook() || handlers.events().handles(channel, name));
     }
 
     public boolean isExternal(String name) {
@@ -83,13 +91,19 @@ public record ChannelHandlers(
     }
 
     public Optional<EventHandler> find(EventContent event) {
-        return handlers.events().find(channel, event.name(), event.version());
+        return handlers.events()
+                .find(channel, event.name(), event.version())
+                .filter(_ -> patterns.take(event.name(), event.version()));
+    }
+
+    private Optional<ExternalHandler> findWebhook(EventContent event) {
+        return Optional.ofNullable(webhook).filter(_ -> patterns.take(event.name(), event.version()));
     }
 
     /** Returns the handler as it was registered. Asks for the row only if that is an event. */
     Optional<RowHandler> find(String name, Supplier<ClaimRequest> row) {
         if (webhook != null) {
-            return Optional.of(webhook);
+            return findWebhook(row.get().requireEvent()).map(RowHandler.class::cast);
         }
         return (isCommands() ? handlers.find(name) : find(row.get().requireEvent())).map(RowHandler.class::cast);
     }
@@ -109,7 +123,7 @@ public record ChannelHandlers(
 
     Optional<CommandHandler> findHandler(Claim claim) {
         if (webhook != null) {
-            return Optional.of(webhook);
+            return findWebhook(claim.request().requireEvent()).map(CommandHandler.class::cast);
         }
         return isCommands()
                 ? handlers.find(claim.name())

@@ -3,7 +3,6 @@ package io.tailrace.executor.run;
 import io.tailrace.contract.event.StoredEvent;
 import io.tailrace.contract.format.Contracts;
 import io.tailrace.contract.header.Received;
-import io.tailrace.contract.name.RowName;
 import io.tailrace.executor.claim.Claim;
 import io.tailrace.executor.claim.ClaimRequest;
 import io.tailrace.executor.claim.ClaimedRow;
@@ -14,7 +13,6 @@ import io.tailrace.postgres.outbox.OutboxRow;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Objects;
-import java.util.Optional;
 
 /**
  * Lets the retry or replay of a received event see a corrected {@code event-name}, {@code encoding} or
@@ -40,17 +38,9 @@ final class RereadEvents {
                         channel.secrets().current().erased())
                 .filter(RereadEvents::isWholeCorrection)
                 .map(stored -> withContent(claim, EventContent.of(stored)))
-                .filter(corrected -> corrected.name().equals(row.name()) || isTaken(corrected, channel))
+                .filter(corrected -> corrected.name().equals(row.name())
+                        || channel.handlers().findHandler(corrected).isPresent())
                 .orElse(claim);
-    }
-
-    /** A webhook is the handler of any name, so the subscription's patterns count too. */
-    private static boolean isTaken(Claim claim, Channel channel) {
-        EventContent event = claim.request().requireEvent();
-        Optional<RowName> name = RowName.event(event.name()).name();
-        return name.isPresent()
-                && channel.handlers().findHandler(claim).isPresent()
-                && channel.subscription().stream().allMatch(own -> own.takes(name.get(), event.version()));
     }
 
     private static Claim withContent(Claim claim, EventContent stored) {

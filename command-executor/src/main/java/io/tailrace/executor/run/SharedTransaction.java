@@ -138,9 +138,11 @@ final class SharedTransaction {
                 Claim claim = locked.take(task.record().row(), task.flow().name())
                         .filter(this::mayRun)
                         .orElse(null);
-                if (claim != null) {
-                    CommandHandler handler =
-                            context.channel().handlers().findHandler(claim).orElseThrow();
+                // The executor's patterns may have been narrowed since the check.
+                CommandHandler handler = claim == null
+                        ? null
+                        : context.channel().handlers().findHandler(claim).orElse(null);
+                if (claim != null && handler != null) {
                     return new Row(task, claim, handler, chain.describe(claim, handler));
                 }
             }

@@ -2,16 +2,20 @@ package io.tailrace.executor.run;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tailrace.contract.record.Origin;
+import io.tailrace.executor.claim.EventContent;
 import io.tailrace.executor.handler.EventContext;
 import io.tailrace.executor.handler.EventHandler;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.handler.Result;
 import io.tailrace.executor.handler.Versions;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 
-/** Tests which name is paused for an event that has no handler. */
+/** Tests which events have a handler, and which name is paused for one that has none. */
 class ChannelHandlersTest {
 
     @Test
@@ -30,6 +34,27 @@ class ChannelHandlersTest {
         assertThat(upTo(1).nameToPause("shop.order.v2", 2)).isEqualTo("shop.order.v2");
         assertThat(upTo(1).nameToPause("bank.paid", 2)).isEqualTo("bank.paid");
         assertThat(upTo(1).nameToPause(longest, 2)).isEqualTo(longest);
+    }
+
+    @Test
+    void eventOutsideTheExecutorsPatternsHasNoHandler() {
+        AtomicReference<List<String>> patterns = new AtomicReference<>(List.of("shop.order", "shop.paid.v1"));
+        ChannelHandlers handlers = new ChannelHandlers("billing", upTo(9).handlers(), null, patterns::get);
+
+        assertThat(handlers.find(event("shop.order", 2))).isPresent();
+        assertThat(handlers.find(event("shop.shipped", 1))).isEmpty();
+        assertThat(handlers.find(event("shop.paid", 2))).isEmpty();
+        assertThat(handlers.nameToPause("shop.paid", 2)).isEqualTo("shop.paid.v2");
+        assertThat(handlers.hasHandler("shop.paid.v2")).isFalse();
+
+        patterns.set(List.of("shop.paid.v1"));
+        assertThat(handlers.find(event("shop.order", 2))).isEmpty();
+        assertThat(handlers.hasHandler("shop.order")).isFalse();
+    }
+
+    private static EventContent event(String name, int version) {
+        EventContent.RawMetadata raw = new EventContent.RawMetadata(0, 0, 0);
+        return new EventContent(name, version, null, false, "application/json", null, Origin.NONE, raw, false);
     }
 
     private static ChannelHandlers upTo(int version) {
