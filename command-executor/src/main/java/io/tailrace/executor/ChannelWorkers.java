@@ -109,12 +109,7 @@ final class ChannelWorkers implements AutoCloseable {
      * @param pool closed by the caller, after this
      * @throws StartRefused when the database lacks something that an operator must provide
      */
-    void open(
-            RowSource rowSource,
-            ChannelHandlers handlers,
-            @Nullable PeerDiscovery peers,
-            HikariDataSource pool,
-            Clock clock) {
+    void open(RowSource rowSource, ChannelHandlers handlers, PeerDiscovery peers, HikariDataSource pool, Clock clock) {
         source = rowSource;
         Channel channel = Channel.of(config, handlers, secrets, clock, Math::random);
         ReplySender replies = closeOnStop(new ReplySender(config, name, pool, channel.table(), metrics));
@@ -133,7 +128,9 @@ final class ChannelWorkers implements AutoCloseable {
         workerPool = queues;
         DatabaseMonitor database =
                 closeOnStop(new DatabaseMonitor(config.source().name(), pool, channel.table(), queues, metrics));
-        PauseManager pauses = closeOnStop(new PauseManager(config, name, pool, handlers::hasHandler, metrics));
+        PauseManager.Host host =
+                new PauseManager.Host(handlers::hasHandler, channel::maySetAside, this::isConsuming, this::rebalances);
+        PauseManager pauses = closeOnStop(new PauseManager(config, name, pool, host, metrics));
         Limits limits = closeOnStop(
                 new Limits(config, name, pool, handlers::hasHandler, queues, longestLimitedRun(handlers), metrics));
         PayloadLoader payloads = new PayloadLoader(config);
@@ -267,8 +264,10 @@ final class ChannelWorkers implements AutoCloseable {
     /** Joins the consumer group. Does nothing if the channel has joined or is closed. */
     synchronized void consume(ConsumerSpec consumerSpec) {
         if (startedConsumer == null && !refreshLoop.isStopped()) {
-            ExecutorConsumer consumer = closeOnStop(
-                    new ExecutorConsumer(config, consumerSpec, Objects.requireNonNull(workerPool), metrics));
+            ConsumerSpec announced = consumerSpec.announcing(
+                    Objects.requireNonNull(context).peers().clientIdSuffix());
+            ExecutorConsumer consumer =
+                    closeOnStop(new ExecutorConsumer(config, announced, Objects.requireNonNull(workerPool), metrics));
             consumer.start();
             startedConsumer = consumer;
         }
@@ -317,6 +316,11 @@ final class ChannelWorkers implements AutoCloseable {
         return consumer == null
                 ? sourceHealth.equals(Health.ready())
                 : consumer.health().isReady();
+    }
+
+    private long rebalances() {
+        ExecutorConsumer consumer = startedConsumer;
+        return consumer == null ? 0 : consumer.rebalances();
     }
 
     /** The first problem of the topics, the database, the consumer or the handlers. */

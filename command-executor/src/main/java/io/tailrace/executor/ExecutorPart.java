@@ -271,7 +271,7 @@ public final class ExecutorPart implements Part {
         channel.open(
                 source,
                 new ChannelHandlers(subscription.name(), handlers, webhook, subscription::events),
-                null,
+                new PeerDiscovery(config, subscription, handlers),
                 pool.openChannel(subscription.name()),
                 clock);
     }
@@ -328,8 +328,7 @@ public final class ExecutorPart implements Part {
                 .ensureTopics(provisioner, catalog.executorTopics(config.subscriptionNames()), List.of());
         MarkerBugCheck.logOnce(admin, config.kafka());
         ReplicationCheck.logOnce(config.kafka());
-        return MetadataLag.outlast(() -> commandTopics.prepare(admin, peers.clientIdSuffix()))
-                .standingBy(peers::standsBy);
+        return MetadataLag.outlast(() -> commandTopics.prepare(admin)).standingBy(peers::standsBy);
     }
 
     private synchronized void joinGroup(PeerDiscovery peers, ConsumerSpec consumerSpec) {

@@ -35,6 +35,7 @@ record DatabaseRequirements(List<String> privileges, List<String> functions, Str
             List.of(
                     "claim_delivery(text,uuid,text,text,bigint,integer,boolean,boolean,bigint,integer)",
                     "stamp_delivery_held(text,uuid,integer,bigint,bigint,text,text)",
+                    "mark_missing(text,text,uuid,uuid,text)",
                     "wake_held_events(text,integer)"),
             "events would be handled again");
 

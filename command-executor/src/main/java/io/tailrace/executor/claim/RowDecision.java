@@ -1,6 +1,7 @@
 package io.tailrace.executor.claim;
 
 import io.tailrace.contract.record.Reason;
+import io.tailrace.contract.record.SetAside;
 import io.tailrace.contract.retry.ErrorDetails;
 import io.tailrace.executor.handler.CommandHandler;
 import io.tailrace.executor.metrics.ExecutorMetrics.BackoffReason;
@@ -54,7 +55,7 @@ public sealed interface RowDecision {
     /** Run nothing, and report the state that the claim found. */
     record Report() implements RowDecision {}
 
-    /** Send the command to an executor that may have its handler. */
+    /** Send the row to an executor that may have its handler. */
     record Forward(TopicPartition partition, String forwardedBy) implements RowDecision {}
 
     /**
@@ -78,6 +79,16 @@ public sealed interface RowDecision {
 
     /** Stamp the row as dead. */
     record MarkDead(int attemptsUsed, Reason reason, ErrorDetails errorDetails) implements RowDecision {
+
+        /** Gives an event up without using an attempt, and without stopping its key. */
+        public static MarkDead setAside(String message) {
+            return new MarkDead(0, Reason.HANDLER_MISSING, ErrorDetails.of(SetAside.ERROR_CLASS, message));
+        }
+
+        public boolean isSetAside() {
+            return reason == Reason.HANDLER_MISSING && errorDetails.errorClass().equals(SetAside.ERROR_CLASS);
+        }
+
         @Override
         public Outcome outcome() {
             return Outcome.DEAD;

@@ -40,7 +40,7 @@ public final class CommandTopics {
      *
      * @throws io.tailrace.contract.StartRefused if an offset is lost, or records were deleted unread
      */
-    public ConsumerSpec prepare(Admin admin, String clientIdSuffix) {
+    public ConsumerSpec prepare(Admin admin) {
         refresh(admin);
         if (!topicIdHashes.keySet().containsAll(topics)) {
             throw new UnknownTopicOrPartitionException("one of the topics " + topics + " is missing");
@@ -53,7 +53,7 @@ public final class CommandTopics {
                         first -> AdminCalls.await(
                                 admin.alterConsumerGroupOffsets(group, first).all()))
                 .ensure(topics, OffsetSpec.earliest());
-        return new ConsumerSpec(group, () -> topics, decoder, topicIdHashes, clientIdSuffix, _ -> Long.MAX_VALUE);
+        return new ConsumerSpec(group, () -> topics, decoder, topicIdHashes, "", _ -> Long.MAX_VALUE);
     }
 
     /** Returns the pause before the next {@link #refresh}. */

@@ -41,6 +41,11 @@ public record ConsumerSpec(
                 ends);
     }
 
+    /** Returns settings whose client id has this text before its suffix. */
+    public ConsumerSpec announcing(String text) {
+        return new ConsumerSpec(group, topics, decoder, topicIdHashes, text + clientIdSuffix, ends);
+    }
+
     /** A configured {@code client.id} is only the start, because the group's members know each other by the suffix. */
     String newClientId(@Nullable Object configured) {
         return (configured == null ? "consumer-" + group : configured) + "-" + CLIENT_SEQUENCE.incrementAndGet()

@@ -2,6 +2,7 @@ package io.tailrace.executor.consumer;
 
 import io.tailrace.contract.BackgroundLoop;
 import io.tailrace.contract.Deadline;
+import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.retry.ErrorDetails;
@@ -14,6 +15,7 @@ import io.tailrace.executor.queue.DueRecord;
 import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.kafka.client.BackgroundTasks;
 import io.tailrace.kafka.client.KafkaClients;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,6 +24,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.UUID;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.apache.kafka.clients.admin.Admin;
@@ -34,9 +37,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Discovers executors with different command handlers, so that a command without a local handler can be forwarded. Each
- * executor appends a digest of its handlers to its {@code client.id}. The group description then maps each digest to
- * partitions. Thread-safe.
+ * Discovers executors with different handlers, so that a row without a local handler can be forwarded. Each executor
+ * appends a digest of its handlers to its {@code client.id}. The group description then maps each digest to partitions.
+ * An instance serves the commands or one subscription. Thread-safe.
  */
 public final class PeerDiscovery {
 
@@ -44,7 +47,7 @@ public final class PeerDiscovery {
 
     private static final String DIGEST_PREFIX = "-handlers-";
 
-    private static final Pattern DIGEST_PATTERN = Pattern.compile(DIGEST_PREFIX + "([0-9a-f]{8})$");
+    private static final Pattern DIGEST_PATTERN = Pattern.compile(DIGEST_PREFIX + "([0-9a-f]{8})(?:$|-)");
 
     private static final String NO_HANDLERS = Handlers.none().digest();
     private static final Duration REFRESH_INTERVAL = Duration.ofMinutes(1);
@@ -65,6 +68,11 @@ public final class PeerDiscovery {
             Outcome.UNAVAILABLE);
 
     private final TailraceConfig config;
+    private final String group;
+
+    /** The only topic to which a subscription's events are forwarded, because its others have further readers. */
+    private final Optional<String> redeliveryTopic;
+
     private final String ownDigest;
     private final List<String> ownPatterns;
     private volatile int handlerSetCount = 1;
@@ -77,11 +85,26 @@ public final class PeerDiscovery {
 
     public PeerDiscovery(TailraceConfig config, Handlers handlers, ExecutorMetrics metrics) {
         this.config = config;
+        this.group = ExecutorConsumer.commandGroup(config);
+        this.redeliveryTopic = Optional.empty();
         this.ownDigest = handlers.digest();
         this.ownPatterns =
                 handlers.names().stream().filter(name -> name.contains("*")).toList();
 
         metrics.registerHandlerSets(() -> handlerSetCount);
+    }
+
+    /** For the events of a subscription. */
+    public PeerDiscovery(TailraceConfig config, SubscriptionConfig subscription, Handlers handlers) {
+        String taken = new TreeSet<>(subscription.events()) + handlers.events().describe(subscription.name());
+        this.config = config;
+        this.group = config.namespace()
+                .executorGroup(subscription.name(), config.source().name());
+        this.redeliveryTopic = Optional.of(config.topicNames().redelivery(subscription.name()));
+        this.ownDigest = UUID.nameUUIDFromBytes(taken.getBytes(StandardCharsets.UTF_8))
+                .toString()
+                .substring(0, 8);
+        this.ownPatterns = List.of();
     }
 
     /** Advertises this executor's handlers. */
@@ -120,7 +143,7 @@ public final class PeerDiscovery {
                 "executor-handler-sets", REFRESH_INTERVAL, REFRESH_INTERVAL, this::refreshIfExpired);
     }
 
-    /** Where to forward a record; empty when every running set of handlers has seen it. */
+    /** Where to forward a record; empty when every running set of handlers has seen it, or no peer can get an event. */
     public Optional<RowDecision> forward(DueRecord record) {
         Set<String> tried = new TreeSet<>(Set.of(ownDigest));
         record.headers().text(HeaderName.FORWARDED_BY).ifPresent(text -> tried.addAll(List.of(text.split(",", -1))));
@@ -131,9 +154,11 @@ public final class PeerDiscovery {
         List<TopicPartition> partitions = sets.orElse(Map.of()).entrySet().stream()
                 .filter(set -> !tried.contains(set.getKey()))
                 .flatMap(set -> set.getValue().stream())
+                .filter(partition -> redeliveryTopic.stream().allMatch(partition.topic()::equals))
                 .toList();
         if (partitions.isEmpty()) {
-            return Optional.of(AWAIT_PEER);
+            // An event waits for its name instead, which a peer with the handler resumes.
+            return redeliveryTopic.isPresent() ? Optional.empty() : Optional.of(AWAIT_PEER);
         }
         TopicPartition partition = partitions.get(Math.floorMod(record.key().hashCode(), partitions.size()));
         return Optional.of(new RowDecision.Forward(partition, String.join(",", tried)));
@@ -169,11 +194,10 @@ public final class PeerDiscovery {
     public Map<String, List<TopicPartition>> describe(Admin admin) {
         Map<String, List<TopicPartition>> sets = new TreeMap<>();
         DescribeConsumerGroupsOptions options = new DescribeConsumerGroupsOptions().timeoutMs(TIMEOUT_MILLIS);
-        for (ConsumerGroupDescription group : AdminCalls.await(
-                        admin.describeConsumerGroups(List.of(ExecutorConsumer.commandGroup(config)), options)
-                                .all())
+        for (ConsumerGroupDescription described : AdminCalls.await(
+                        admin.describeConsumerGroups(List.of(group), options).all())
                 .values()) {
-            for (MemberDescription member : group.members()) {
+            for (MemberDescription member : described.members()) {
                 Matcher matcher = DIGEST_PATTERN.matcher(member.clientId());
                 if (matcher.find() && !matcher.group(1).equals(NO_HANDLERS)) {
                     sets.computeIfAbsent(matcher.group(1), _ -> new ArrayList<>())

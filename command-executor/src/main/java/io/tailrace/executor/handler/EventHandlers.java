@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** The registry of event handlers by subscription and pattern, with their interceptors and upcasters. Immutable. */
@@ -65,6 +66,18 @@ public final class EventHandlers {
         return bySubscription.getOrDefault(subscription, Map.of()).keySet().stream()
                 .sorted()
                 .toList();
+    }
+
+    /** Returns a text that differs between executors whose handlers of the subscription take different events. */
+    public String describe(String subscription) {
+        return bySubscription.getOrDefault(subscription, Map.of()).entrySet().stream()
+                .flatMap(pattern -> pattern.getValue().stream()
+                        .map(each -> pattern.getKey()
+                                + each.versions()
+                                        .map(range -> " " + range.from() + " " + range.to())
+                                        .orElse("")))
+                .sorted()
+                .collect(Collectors.joining("\n"));
     }
 
     /** Returns whether an annotated method handles events of the subscription. */

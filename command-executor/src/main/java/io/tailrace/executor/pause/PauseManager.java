@@ -28,6 +28,8 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
@@ -44,7 +46,8 @@ import org.slf4j.LoggerFactory;
  * breaker probes, and dispatches the rows of resumed names. Any number of executors may do so concurrently.
  *
  * <p>The pause of a missing handler stores the end of its timeout as the time of its probe. So the database's clock
- * decides for all executors, and a restart does not reset the timeout. Thread-safe.
+ * decides for all executors, and a restart does not reset the timeout. Events that may be set aside have no timeout, but a
+ * {@link SetAsideTimer}. Thread-safe.
  */
 public final class PauseManager implements AutoCloseable {
 
@@ -61,7 +64,8 @@ public final class PauseManager implements AutoCloseable {
 
     private final DataSource pool;
     private final PauseTable table;
-    private final Predicate<String> handled;
+    private final Host host;
+    private final boolean isSubscription;
     private final ExecutorConfig config;
     private final String logSubject;
     private final ScheduledExecutorService timer = Daemons.timer("tailrace-executor-pauses", 1);
@@ -72,6 +76,11 @@ public final class PauseManager implements AutoCloseable {
     /** Names resumed because this executor has their handler. Used only by the timer thread. */
     private final Map<String, ResumeBackoff> resumeBackoffs = new HashMap<>();
 
+    /** Used only by the timer thread, as is the number of rebalances that the backoffs have seen. */
+    private final SetAsideTimer setAsideTimer = new SetAsideTimer();
+
+    private long rebalances;
+
     private final PauseUpdates updates = new PauseUpdates();
 
     /** Used only by the timer thread. */
@@ -80,21 +89,27 @@ public final class PauseManager implements AutoCloseable {
     private volatile @Nullable Map<String, PauseEntry> cache;
 
     /**
-     * The cache is loaded by {@link #start} or by the first claim.
+     * What the pauses need to know of their executor.
      *
-     * @param handled tests whether this executor has a handler for a name
+     * @param hasHandler tests whether it has a handler for a name
+     * @param maySetAside tests whether its handlers and settings let the events of a name be set aside
+     * @param isConsuming whether rows can reach its workers
+     * @param rebalances counts the changes of its consumer group
      */
-    public PauseManager(
-            TailraceConfig config,
-            String channel,
-            DataSource pool,
-            Predicate<String> handled,
-            ExecutorMetrics metrics) {
+    public record Host(
+            Predicate<String> hasHandler,
+            Predicate<String> maySetAside,
+            BooleanSupplier isConsuming,
+            LongSupplier rebalances) {}
+
+    /** The cache is loaded by {@link #start} or by the first claim. */
+    public PauseManager(TailraceConfig config, String channel, DataSource pool, Host host, ExecutorMetrics metrics) {
         this.pool = pool;
         this.table = new PauseTable(config.source().tables(), channel);
-        this.handled = handled;
+        this.host = host;
+        this.isSubscription = !channel.equals(Topics.COMMANDS);
         this.config = config.executor();
-        this.logSubject = channel.equals(Topics.COMMANDS) ? "Commands" : "Events of " + channel;
+        this.logSubject = isSubscription ? "Events of " + channel : "Commands";
         this.breakerPauses = new BreakerPauses(breakers, table, this::cached, this::enqueue, logSubject);
         metrics.registerPauses(this::kindsByName);
     }
@@ -193,7 +208,12 @@ public final class PauseManager implements AutoCloseable {
     }
 
     private boolean hasEnabledHandler(String name) {
-        return handled.test(name) && config.switchedOffReason(name).isEmpty();
+        return host.hasHandler().test(name) && config.switchedOffReason(name).isEmpty();
+    }
+
+    /** Whether an event without a handler is set aside now. Asks the table, because a handler may just have returned. */
+    public boolean setsAside(Connection connection, String name) throws SQLException {
+        return host.maySetAside().test(name) && table.isSetAside(connection, name);
     }
 
     /** Whether a row without a handler waits for a deployment that has one. */
@@ -203,16 +223,19 @@ public final class PauseManager implements AutoCloseable {
     }
 
     private static boolean hasTimedOut(@Nullable PauseEntry pause) {
-        return pause != null && pause.kind() == PauseKind.MISSING && pause.probeDue();
+        return pause != null && pause.kind() == PauseKind.MISSING && pause.probeDue() && !pause.isSetAside();
     }
 
     private boolean waitsWithoutLimit(String name) {
         return config.onMissingHandler() == ExecutorConfig.MissingHandler.WAIT
-                || config.switchedOffReason(name).isPresent();
+                || config.switchedOffReason(name).isPresent()
+                || host.maySetAside().test(name);
     }
 
+    /** Leaves out the names that are set aside, for which no row waits. */
     private Map<String, PauseKind> kindsByName() {
-        Map<String, PauseEntry> names = cached();
+        Map<String, PauseEntry> names = new HashMap<>(cached());
+        names.values().removeIf(PauseEntry::isSetAside);
         Map<String, PauseKind> kinds = new HashMap<>();
         names.forEach((name, pause) -> kinds.put(name, pause.kind()));
         return kinds;
@@ -261,17 +284,57 @@ public final class PauseManager implements AutoCloseable {
     /** A failure needs no recovery, because the next poll repeats every step. */
     private void reconcile(Connection connection) throws SQLException {
         updates.write(connection);
-        Map<String, PauseEntry> names = updateCache(table.readAll(connection));
-        connection.commit();
-        breakers.expire();
-        for (Map.Entry<String, PauseEntry> pause : names.entrySet()) {
-            resumeOrProbe(connection, pause.getKey(), pause.getValue(), names);
+        long seen = host.rebalances().getAsLong();
+        if (seen != rebalances) {
+            // The executor that has paused a name again and again may have left.
+            resumeBackoffs.clear();
+            rebalances = seen;
         }
         int dispatched;
         do {
+            // For each batch, because other executors would take a long silence for the lack of a handler.
+            reviewPauses(connection);
             dispatched = table.dispatchResumed(connection, DISPATCH_BATCH_SIZE);
             connection.commit();
         } while (dispatched == DISPATCH_BATCH_SIZE && !timer.isShutdown());
+    }
+
+    private void reviewPauses(Connection connection) throws SQLException {
+        Map<String, PauseEntry> names = updateCache(table.readAll(connection));
+        connection.commit();
+        breakers.expire();
+        setAsideTimer.retain(names.keySet());
+        for (Map.Entry<String, PauseEntry> pause : names.entrySet()) {
+            if (isSubscription && pause.getValue().kind() == PauseKind.MISSING) {
+                setAsideOrProlong(connection, pause.getKey(), pause.getValue());
+            }
+            resumeOrProbe(connection, pause.getKey(), pause.getValue(), names);
+        }
+    }
+
+    private void setAsideOrProlong(Connection connection, String name, PauseEntry pause) throws SQLException {
+        long now = System.nanoTime();
+        if (host.maySetAside().test(name)) {
+            if (!pause.isSetAside()
+                    && setAsideTimer.hasWaited(name, pause, host.isConsuming().getAsBoolean(), now)
+                    && table.setAside(connection, name, pause, describeSetAside(name))) {
+                LOG.warn(
+                        "{} with this name have had no handler for {} minutes, and are set aside as dead letters, so that"
+                                + " their keys go on; 'tailrace status' says how to replay them or give them up: name={}",
+                        logSubject,
+                        SetAsideTimer.WAIT.toMinutes(),
+                        SafeText.of(name));
+            }
+        } else if (pause.isSetAside()) {
+            table.resume(connection, name, PauseKind.MISSING);
+        } else if (setAsideTimer.isTimeToProlong(name, now)) {
+            table.prolongWait(connection, name, pause);
+        }
+        connection.commit();
+    }
+
+    public static String describeSetAside(String name) {
+        return "no running executor handles " + name + ", so its events are set aside";
     }
 
     private void resumeOrProbe(Connection connection, String name, PauseEntry pause, Map<String, PauseEntry> names)

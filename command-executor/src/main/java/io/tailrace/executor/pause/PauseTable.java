@@ -24,6 +24,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class PauseTable {
 
+    /** The mark of a name whose events are set aside. {@code mark_missing} explains the marks. */
+    private static final UUID SET_ASIDE = new UUID(0, 0);
+
     private final String channel;
     private final String select;
 
@@ -35,10 +38,16 @@ public final class PauseTable {
     /**
      * The pause of one name.
      *
-     * @param probe the row that tests whether the circuit breaker can close
+     * @param probe the row that tests whether the circuit breaker can close; for a missing handler, the pause's mark
      * @param probeDue whether it is time for the next probe, or the timeout of a missing handler has passed
      */
-    public record PauseEntry(PauseKind kind, @Nullable UUID probe, boolean probeDue) {}
+    public record PauseEntry(PauseKind kind, @Nullable UUID probe, boolean probeDue) {
+
+        /** Whether the name's events become dead letters at once, because they have waited in vain for a handler. */
+        boolean isSetAside() {
+            return kind == PauseKind.MISSING && SET_ASIDE.equals(probe);
+        }
+    }
 
     /**
      * The pause that applies to a row.
@@ -122,6 +131,33 @@ public final class PauseTable {
         Long probeMillis = probeAfter == null ? null : probeAfter.toMillis();
         return Sql.isTrue(
                 connection, select + "hold_name(?,?,?,'executor',?,?)", channel, name, kind.text(), note, probeMillis);
+    }
+
+    boolean isSetAside(Connection connection, String name) throws SQLException {
+        return read(connection, "held_names(?) WHERE name = ?", channel, name).values().stream()
+                .anyMatch(PauseEntry::isSetAside);
+    }
+
+    /** Sets the events of a name aside from now on. Returns false if its pause has changed since it was read. */
+    boolean setAside(Connection connection, String name, PauseEntry seen, String note) throws SQLException {
+        return mark(connection, name, seen, SET_ASIDE, note);
+    }
+
+    /** Makes all executors count the name's wait anew. */
+    void prolongWait(Connection connection, String name, PauseEntry seen) throws SQLException {
+        mark(connection, name, seen, UUID.randomUUID(), null);
+    }
+
+    private boolean mark(Connection connection, String name, PauseEntry seen, UUID mark, @Nullable String note)
+            throws SQLException {
+        return Sql.isTrue(
+                connection,
+                select + "mark_missing(?,?,?::uuid,?,?::text)",
+                channel,
+                name,
+                seen.probe(),
+                mark,
+                note);
     }
 
     /** Resumes a name if its pause is of this kind. Returns whether it was. */

@@ -8,6 +8,7 @@ import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.header.KeyPurpose;
 import io.tailrace.contract.header.Received;
+import io.tailrace.contract.name.RowName;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.record.OutboxMode;
 import io.tailrace.contract.redact.SecretMask;
@@ -110,6 +111,14 @@ public record Channel(
                 clock.instant(),
                 jitter.getAsDouble(),
                 handlerWait);
+    }
+
+    /** Whether this executor's settings let the events of a name be set aside, and it handles no version of that name. */
+    public boolean maySetAside(String name) {
+        return subscription.filter(own -> own.missing().setsAside()).isPresent()
+                && config.switchedOffReason(name).isEmpty()
+                && !handlers.hasHandler(
+                        RowName.event(name).name().map(RowName::unversioned).orElse(name));
     }
 
     /** Whether the claimed row stops its key if it is given up. */

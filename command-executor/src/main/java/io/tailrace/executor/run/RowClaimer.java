@@ -20,12 +20,12 @@ import io.tailrace.executor.claim.RowDecision.Wait;
 import io.tailrace.executor.claim.RowTable;
 import io.tailrace.executor.claim.Stamp;
 import io.tailrace.executor.connection.RowTransaction;
-import io.tailrace.executor.consumer.PeerDiscovery;
 import io.tailrace.executor.handler.CommandHandler;
 import io.tailrace.executor.handler.ExternalHandler;
 import io.tailrace.executor.limit.Admission;
 import io.tailrace.executor.limit.Permit;
 import io.tailrace.executor.metrics.ExecutorMetrics.Outcome;
+import io.tailrace.executor.pause.PauseManager;
 import io.tailrace.executor.queue.Flow;
 import io.tailrace.executor.queue.RowTask;
 import java.sql.Connection;
@@ -224,12 +224,10 @@ final class RowClaimer {
 
     private RowDecision findHandler(Connection connection, RowTask task, Claim claim) throws SQLException {
         Optional<CommandHandler> handler = channel.handlers().findHandler(claim);
-        PeerDiscovery peers = context.peers();
         Optional<RowDecision> forward =
-                handler.isPresent() || peers == null ? Optional.empty() : peers.forward(task.record());
+                handler.isPresent() ? Optional.empty() : context.peers().forward(task.record());
         if (forward.isPresent()) {
-            // The command first gets a place and passes through its lane. That blocks its key, and the router
-            // dispatches
+            // The row first gets a place and passes through its lane. That blocks its key, and the router dispatches
             // it again if no executor replies. The claim fences a duplicate.
             boolean onLane =
                     task.record().isFromLane() && claim.requireRow().progress().place() != null;
@@ -245,8 +243,11 @@ final class RowClaimer {
                         || channel.config().switchedOffReason(claim.name()).isPresent()
                 ? claim.name()
                 : channel.handlers().nameToPause(claim.name(), event.version());
-        boolean wait = context.pauses().mayWait(name);
         context.metrics().recordMissingHandler();
+        if (context.pauses().setsAside(connection, name)) {
+            return MarkDead.setAside(PauseManager.describeSetAside(name));
+        }
+        boolean wait = context.pauses().mayWait(name);
         if (event != null && !wait) {
             return channel.policy(claim, task).eventHandlerMissing();
         }

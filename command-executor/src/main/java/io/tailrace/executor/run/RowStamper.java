@@ -191,7 +191,7 @@ final class RowStamper {
     private void stampDead(Connection connection, KeyTurn turn, Claim claim, MarkDead dead) throws SQLException {
         DueRecord record = turn.head().record();
         ClaimedRow row = claim.requireRow();
-        boolean stopsKey = context.channel().stopsKey(claim);
+        boolean stopsKey = !dead.isSetAside() && context.channel().stopsKey(claim);
         Stamp stamp = table.stamp(connection, claim, dead, stopsKey).orElseThrow(RowStamper::claimLost);
         ExecutorReply reply = ExecutorReply.dead(record, row, stamp, dead.reason(), dead.errorDetails());
         commit(connection, turn, stopsKey ? reply.withStopsKey() : reply, Map.of());

@@ -30,13 +30,12 @@ import org.jspecify.annotations.Nullable;
  * The collaborators shared by all workers of one channel.
  *
  * @param pool supplies connections with autocommit off
- * @param peers null for a subscription, whose events are never forwarded
  * @param database pauses the workers during a database outage
  */
 public record WorkerContext(
         Channel channel,
         HikariDataSource pool,
-        @Nullable PeerDiscovery peers,
+        PeerDiscovery peers,
         PayloadLoader payloads,
         RowScrubber scrubber,
         DatabaseMonitor database,

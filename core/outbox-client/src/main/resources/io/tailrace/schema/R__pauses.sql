@@ -22,8 +22,21 @@ BEGIN
     INSERT INTO ${schema}.pause AS p (subscription, name, kind, "by", note, probe_at)
         VALUES (p_subscription, p_name, p_kind, p_by, p_note, clock_timestamp() + p_probe_ms * interval '1 millisecond')
         ON CONFLICT (subscription, name) DO UPDATE
-            SET kind = excluded.kind, since = excluded.since, "by" = excluded."by", note = excluded.note, probe_at = excluded.probe_at
+            SET kind = excluded.kind, since = excluded.since, "by" = excluded."by", note = excluded.note, probe_at = excluded.probe_at,
+                probe = NULL
             WHERE p.kind = 'missing' AND excluded.kind = 'broken';
+    RETURN FOUND;
+END
+$sql$;
+
+-- Replaces the mark of a 'missing' pause, which is its column "probe". Returns false if the mark is no longer p_seen.
+-- An executor that wants the name's events to wait writes a new random mark every few seconds. The nil UUID says that they are set
+-- aside. Such a pause holds no rows, and stays until an executor resumes the name.
+CREATE OR REPLACE FUNCTION ${schema}.mark_missing(p_subscription text, p_name text, p_seen uuid, p_mark uuid, p_note text) RETURNS boolean
+    LANGUAGE plpgsql VOLATILE SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $sql$
+BEGIN
+    UPDATE ${schema}.pause p SET probe = p_mark, note = coalesce(p_note, p.note)
+        WHERE p.subscription = p_subscription AND p.name = p_name AND p.kind = 'missing' AND p.probe IS NOT DISTINCT FROM p_seen;
     RETURN FOUND;
 END
 $sql$;
@@ -202,7 +215,8 @@ BEGIN
                 SELECT greatest(held, max(b.hold)) INTO held FROM ${schema}.limit_backlog b WHERE b.subscription = p_subscription;
             END IF;
         ELSIF NOT EXISTS (SELECT FROM ${schema}.pause p WHERE p.subscription = p_subscription
-                AND p.name IN (held, CASE WHEN p_subscription <> 'commands' THEN '*' END)) THEN
+                AND p.name IN (held, CASE WHEN p_subscription <> 'commands' THEN '*' END)
+                AND (p.kind <> 'missing' OR p.probe IS DISTINCT FROM '00000000-0000-0000-0000-000000000000')) THEN
             woken := woken + (SELECT count(*) FROM ${schema}.wake_parked(p_subscription, held, p_limit - woken));
         END IF;
         held := ${schema}.hold_after(p_subscription, held);
@@ -258,6 +272,7 @@ BEGIN
     woken := ${schema}.wake_resumed(p_subscription, p_limit);
     DELETE FROM ${schema}.pause p
         WHERE p.subscription = p_subscription AND p.kind = 'missing' AND p.since < clock_timestamp() - interval '1 minute'
+            AND p.probe IS DISTINCT FROM '00000000-0000-0000-0000-000000000000'
             AND NOT EXISTS (SELECT FROM ${schema}.delivery d WHERE d.subscription = p_subscription AND d.hold = p.name);
     RETURN woken;
 END

@@ -8,6 +8,7 @@ import io.tailrace.contract.record.FailureStage;
 import io.tailrace.contract.record.PayloadForm;
 import io.tailrace.contract.record.Place;
 import io.tailrace.contract.record.Reason;
+import io.tailrace.contract.record.SetAside;
 import io.tailrace.kafka.deadletter.DeadLetterIds;
 import io.tailrace.kafka.read.CompactedTopicReader.LatestRecord;
 import io.tailrace.operations.OperatorDatabase;
@@ -233,6 +234,11 @@ public record DeadLetter(
     /** Whether the payload or the value of a secret header was omitted. */
     public boolean hasOmittedData() {
         return payload() == PayloadForm.OMITTED || headers.entries().stream().anyMatch(entry -> entry.value() == null);
+    }
+
+    /** Whether this is an event that was {@linkplain SetAside set aside}. */
+    public boolean isSetAside() {
+        return SetAside.isLetter(headers);
     }
 
     public boolean isFromSubscription() {

@@ -112,9 +112,13 @@ public final class DeadLetterReader {
         return Set.copyOf(read(_ -> Optional.of(true)).live((_, key) -> DeadLetterIds.rowId(key)));
     }
 
-    /** Returns the selected dead letters whose last failure and record timestamp are both before the given time. */
+    /**
+     * Returns the selected dead letters whose last failure and record timestamp are both before the given time. Leaves out
+     * the events that were set aside, because they never expire.
+     */
     public List<DeadLetter> olderThan(Instant before, DeadLetterFilter filter) {
-        Predicate<DeadLetter> isOld = filter.matcher().and(letter -> letter.lastActivityMs() < before.toEpochMilli());
+        Predicate<DeadLetter> isOld =
+                filter.matcher().and(letter -> letter.lastActivityMs() < before.toEpochMilli() && !letter.isSetAside());
         DeadLetterLog<String> old =
                 read(letter -> Optional.of(letter).filter(isOld).map(DeadLetter::letterId));
         // The limit applies after the read: letters that were removed stay in the topic until it is compacted.

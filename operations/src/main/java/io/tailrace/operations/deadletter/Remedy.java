@@ -4,6 +4,8 @@ import io.tailrace.contract.header.Received;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Reason;
 import io.tailrace.operations.RowState;
+import io.tailrace.operations.ShellText;
+import java.util.List;
 
 /** What an operator does about a dead letter. {@code status}, {@code trace} and the console share these texts. */
 public enum Remedy {
@@ -15,6 +17,10 @@ public enum Remedy {
     CORRECT_PAYLOAD("The payload does not fit the handler. Fix the handler, then replay the row. If the payload is"
             + " wrong, add --payload-file with a corrected one."),
     DEPLOY_HANDLER("No executor had a handler for this name. Deploy the handler, then replay the row."),
+    /** For events that were set aside. */
+    DEPLOY_OR_END("No running executor had a handler for this name, so its events were set aside, and their keys have"
+            + " gone on. Deploy the handler, then replay them. If the handler was removed for good, end its pattern"
+            + " instead, which gives them up."),
     RAISE_LIMITS("Raise topics.max-message-bytes and the size limits of the topics, then replay the event."),
     REPLAY_FROM_TABLE("Replay the command. The handler then gets the payload from the command table."),
     REPLAY_OVERFLOW("The row is healthy. An earlier release gave it up because too many rows waited, so replay it."),
@@ -36,6 +42,9 @@ public enum Remedy {
     }
 
     public static Remedy of(DeadLetter letter) {
+        if (letter.isSetAside()) {
+            return DEPLOY_OR_END;
+        }
         return letter.isControlRecord()
                 ? REPLACE_ROW
                 : of(letter.channel(), letter.name(), letter.reason(), letter.isInvalidRow());
@@ -72,6 +81,12 @@ public enum Remedy {
             case ROW_GONE -> FIND_ROW;
             case RETRIES_EXHAUSTED, REJECTED, TIMER_ERROR, MALFORMED, NAME_INVALID, VERSION_MISMATCH -> FIX_CAUSE;
         };
+    }
+
+    /** The command that ends the pattern which takes an event, for {@link #DEPLOY_OR_END}. */
+    public static String endPattern(String subscription, String eventName) {
+        return ShellText.commandLine(List.of(
+                "subscriptions", "forget", subscription, "--pattern=" + eventName, "--why=handler-removed"));
     }
 
     /** Whether a replay cannot help. */

@@ -170,6 +170,10 @@ public record StuckRow(Story.Line line, String remedy, List<String> command) {
         String text = line.state() == RowState.STOPPED
                 ? remedy.textOfStop()
                 : remedy == Remedy.FIX_CAUSE ? line.state().remedy() : remedy.text();
+        if (remedy == Remedy.DEPLOY_OR_END) {
+            text += " To end it, run "
+                    + Remedy.endPattern(own.channel(), line.row().name()) + ".";
+        }
         if (remedy.isDiscard()) {
             return new StuckRow(
                     line,

@@ -15,9 +15,11 @@ import java.util.function.Function;
  *
  * @param details the first few of the keys, names or errors concerned
  * @param command a shell command that helps, with its arguments quoted; empty if there is none
+ * @param alternative a shell command to run instead, in the case that the remedy describes; empty if there is none
  * @param rows how many rows it is known to affect now, by which it is ranked; zero if its kind counts none
  */
-public record Concern(Kind kind, Line title, List<Line> details, String remedy, String command, long rows) {
+public record Concern(
+        Kind kind, Line title, List<Line> details, String remedy, String command, String alternative, long rows) {
 
     static final int MAX_DETAILS = 3;
 
@@ -142,19 +144,23 @@ public record Concern(Kind kind, Line title, List<Line> details, String remedy, 
     }
 
     static Concern of(Kind kind, Line title, String remedy) {
-        return new Concern(kind, title, List.of(), remedy, "", 0);
+        return new Concern(kind, title, List.of(), remedy, "", "", 0);
     }
 
     Concern run(String helpful) {
-        return new Concern(kind, title, details, remedy, helpful, rows);
+        return new Concern(kind, title, details, remedy, helpful, alternative, rows);
+    }
+
+    Concern orRun(String other) {
+        return new Concern(kind, title, details, remedy, command, other, rows);
     }
 
     Concern affecting(long count) {
-        return new Concern(kind, title, details, remedy, command, count);
+        return new Concern(kind, title, details, remedy, command, alternative, count);
     }
 
     Concern adding(String sentence) {
-        return new Concern(kind, title, details, (remedy + " " + sentence).strip(), command, rows);
+        return new Concern(kind, title, details, (remedy + " " + sentence).strip(), command, alternative, rows);
     }
 
     /** Lists the first items, and counts the others. */
@@ -165,6 +171,6 @@ public record Concern(Kind kind, Line title, List<Line> details, String remedy, 
         if (items.size() > shown) {
             lines.add(Line.of("and " + Amounts.number(items.size() - shown) + " more"));
         }
-        return new Concern(kind, title, List.copyOf(lines), remedy, command, rows);
+        return new Concern(kind, title, List.copyOf(lines), remedy, command, alternative, rows);
     }
 }

@@ -125,8 +125,40 @@ final class DeadLetterConcerns {
         return byChannel.entrySet().stream()
                 .filter(channel -> !channel.getValue().groups().isEmpty())
                 .sorted(Comparator.comparingLong(channel -> -channel.getValue().count()))
-                .map(channel -> ofChannel(channel.getKey(), channel.getValue()))
+                .flatMap(channel -> splitSetAside(channel.getKey(), channel.getValue()).stream())
                 .toList();
+    }
+
+    /** Each name that was set aside gets a concern of its own, because its commands name it. */
+    private static List<Concern> splitSetAside(String channel, DeadLetterSummary letters) {
+        Map<String, Long> setAside = new LinkedHashMap<>();
+        List<Group> others = new ArrayList<>();
+        for (Group group : letters.groups()) {
+            if (group.latest().isSetAside()) {
+                setAside.merge(group.latest().name(), (long) group.count(), Long::sum);
+            } else {
+                others.add(group);
+            }
+        }
+        List<Concern> concerns = new ArrayList<>();
+        if (!others.isEmpty()) {
+            concerns.add(ofChannel(channel, new DeadLetterSummary(others, letters.recent(), letters.isComplete())));
+        }
+        setAside.forEach((name, count) -> concerns.add(setAside(channel, name, count, letters.isComplete())
+                .affecting(Math.min(count, letters.recent()))));
+        return concerns;
+    }
+
+    private static Concern setAside(String channel, String name, long count, boolean isComplete) {
+        Line title = Line.of(
+                (isComplete ? "" : "At least ") + Plural.of(count, "event") + " of ",
+                name,
+                (count == 1 ? " is" : " are") + " set aside in " + channel,
+                new Target.DeadLetters(channel));
+        return Concern.of(Kind.DEAD_LETTERS, title, Remedy.DEPLOY_OR_END.text())
+                .run(ShellText.commandLine(List.of(
+                        "dlq", "replay", "--channel=" + channel, "--name=" + name, "--reason=" + Reason.HANDLER_MISSING)))
+                .orRun(Remedy.endPattern(channel, name));
     }
 
     private static Concern ofChannel(String channel, DeadLetterSummary letters) {

@@ -240,10 +240,12 @@ final class RowConcerns {
                 Concern.of(
                         Kind.HANDLER_MISSING,
                         title.apply(" has no handler"),
-                        ("Deploy its handler or switch it on. If the name is wrong, see docs/use/handlers.md#missing-handlers."
-                                        + " To give up its rows, run tailrace commands cancel --channel %s --name %s%s.")
-                                .formatted(
-                                        channel, SafeText.of(pause.name()), suffix.replaceFirst(" of ", " --source ")));
+                        "Deploy the release that has its handler, or switch the handler on. The rows then run in order."
+                                + (channel.equals(Topics.COMMANDS)
+                                        ? ""
+                                        : " By default, events that no executor handles in any version are set aside"
+                                                + " after two minutes, and their keys go on.")
+                                + " If the name is wrong, see docs/use/handlers.md#missing-handlers.");
         };
     }
 

@@ -5,6 +5,7 @@ import io.tailrace.contract.failure.FailureKind;
 import io.tailrace.contract.failure.SqlStates;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.contract.record.SetAside;
 import io.tailrace.operations.NamedSql;
 import io.tailrace.operations.progress.EngineProgress.ReadHorizon;
 import io.tailrace.postgres.Sql;
@@ -156,13 +157,14 @@ public final class RowPurger {
      * could publish again. Also keeps a cancelled event while an earlier one blocks its key, because the router still
      * holds it, and it would run without its row. The caller must exclude rows that have a dead letter.
      *
-     * @param expiresDead whether to purge dead rows too, by failure time, unless they stop their key
+     * @param expiresDead whether to purge dead rows too, by failure time, unless they stop their key or were set aside
      */
     public static RowPurger ofInbox(TableNames names, boolean expiresDead) {
         String condition = "(t.status IN ('COMPLETED', 'CANCELLED') AND " + OLDER_THAN.formatted("t.completed_at")
                 + " AND NOT EXISTS (SELECT FROM %s o WHERE o.id = t.event_id OFFSET 0)"
                         .formatted(names.qualified(names.outbox()))
                 + " OR " + expiresDead + " AND t.status = 'DEAD' AND NOT t.halts AND "
+                + "starts_with(t.last_error, '%s:') IS NOT TRUE AND ".formatted(SetAside.ERROR_CLASS)
                 + OLDER_THAN.formatted("t.failed_at") + ")"
                 + " AND (t.status <> 'CANCELLED' OR %s(t.subscription, t.source, t.ordering_key, t.place, t.event_id) IS NULL)"
                         .formatted(names.qualified("delivery_before"));

@@ -8,6 +8,7 @@ import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.RecordKind;
+import io.tailrace.contract.record.SetAside;
 import io.tailrace.contract.route.RoutePattern;
 import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.kafka.client.KafkaClients;
@@ -56,7 +57,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Finds the events that are dead, wait in the router, or are unread in a topic. Each of them is or may become a dead letter
- * that only its outbox row can complete. Once a subscription has read an event, its inbox row tells the same.
+ * that only its outbox row can complete. Once a subscription has read an event, its inbox row tells the same. The events
+ * that were {@linkplain SetAside set aside} are left to those rows, because there may be any number of them.
  *
  * <p>The places are read in the direction in which an event travels, so one that moves meanwhile is met further on. An id
  * of another source at worst keeps a row longer. A backlog is read to its end, in as many turns as that takes, because an
@@ -129,7 +131,9 @@ final class UndeliveredEventIds {
         letterTopics
                 .values()
                 .forEach(topic -> topic.catchUp(TopicScanner.READ_TIMEOUT, () -> {}, record -> {
-                    if (record.key() != null && record.value() != null) {
+                    if (record.key() != null
+                            && record.value() != null
+                            && !SetAside.isLetter(KafkaHeaders.fromKafka(record.headers()))) {
                         add(DeadLetterIds.rowId(Bytes.of(record.key()).utf8()));
                     }
                 }));
@@ -139,7 +143,8 @@ final class UndeliveredEventIds {
     private boolean readLetters(String channel) {
         TopicFollower topic =
                 new TopicFollower(config.kafka(), config.topicNames().deadLetters(channel), clock);
-        DeadLetterLog<Boolean> letters = new DeadLetterLog<>(channel, _ -> Optional.of(true));
+        DeadLetterLog<Boolean> letters = new DeadLetterLog<>(
+                channel, letter -> SetAside.isLetter(letter.headers()) ? Optional.empty() : Optional.of(true));
         topic.catchUp(TopicScanner.READ_TIMEOUT, () -> {}, record -> {
             letters.add(record);
             if (ids.size() + letters.size() > MAX_EVENTS) {

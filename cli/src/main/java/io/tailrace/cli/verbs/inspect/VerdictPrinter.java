@@ -52,12 +52,20 @@ record VerdictPrinter(ResultPrinter output) {
             output.printWrapped("  ", ProgramName.inMessage(concern.remedy()));
         }
         if (!concern.command().isEmpty()) {
-            // Not wrapped, so that it can be copied.
-            output.out()
-                    .println("  $ "
-                            + SafeText.singleLine(concern.command())
-                                    .replaceFirst("^tailrace", Matcher.quoteReplacement(ProgramName.get())));
+            printCommand(concern.command());
         }
+        if (!concern.alternative().isEmpty()) {
+            output.out().println("  or");
+            printCommand(concern.alternative());
+        }
+    }
+
+    /** Not wrapped, so that it can be copied. */
+    private void printCommand(String command) {
+        output.out()
+                .println("  $ "
+                        + SafeText.singleLine(command)
+                                .replaceFirst("^tailrace", Matcher.quoteReplacement(ProgramName.get())));
     }
 
     /** A table would cut off the end of a long line, which is the forecast. */
@@ -118,7 +126,8 @@ record VerdictPrinter(ResultPrinter output) {
                         "details",
                         concern.details().stream().map(Concern.Line::text).toList())
                 .with("remedy", concern.remedy())
-                .with("command", concern.command());
+                .with("command", concern.command())
+                .with("alternative", concern.alternative());
     }
 
     private static OutputRow json(Stage stage) {

@@ -511,8 +511,10 @@ public final class ConfigKeys {
                     ValueType.oneOf(MissingHandler.class),
                     MissingHandler.DEAD,
                     "What happens to events whose name has no handler. With `wait` they wait without limit, and block"
-                            + " their keys. With `dead` they become dead letters at once, unless `missing-handler-timeout` is set too.")
-            .describing(AFTER_TIMEOUT));
+                            + " their keys. With `dead` they become dead letters at once, unless `missing-handler-timeout` is set too."
+                            + " If you set neither key, events that no executor handles in any version become dead"
+                            + " letters after two minutes, which neither stop their keys nor expire.")
+            .describing("set aside; a new version is " + AFTER_TIMEOUT));
     static final ConfigKey<Duration> SUBSCRIPTION_MISSING_HANDLER_TIMEOUT =
             add(MISSING_HANDLER_TIMEOUT.withPath("subscriptions.*.missing-handler-timeout"));
     static final ConfigKey<String> SUBSCRIPTION_SWITCHED_OFF = key(
@@ -733,8 +735,8 @@ public final class ConfigKeys {
             Duration.ZERO,
             "How long a dead letter is kept, counted from its last failure; 0s keeps it until it is replayed or"
                     + " discarded. After this time the dead letter expires and its row never takes effect, unless it"
-                    + " stops an ordering key. Finished inbox rows stay this long too, or 30 days with 0s, but at"
-                    + " least for `retention.done`.");
+                    + " stops an ordering key or is an event that was set aside. Finished inbox rows stay this long"
+                    + " too, or 30 days with 0s, but at least for `retention.done`.");
     static final ConfigKey<Duration> RETENTION_EVERY = key(
             "retention.every",
             ValueType.DURATION.between(Duration.ofMinutes(1), Duration.ofDays(30)),

@@ -97,7 +97,9 @@ final class HandlerSettingsReader {
                 new MissingConfig(
                         section.get(ConfigKeys.SUBSCRIPTION_ON_MISSING_HANDLER),
                         switchedOff,
-                        ConfigReader.readMissingHandlerTimeout(section)),
+                        ConfigReader.readMissingHandlerTimeout(section),
+                        !section.has(ConfigKeys.SUBSCRIPTION_ON_MISSING_HANDLER.name())
+                                && !section.has(ConfigKeys.SUBSCRIPTION_MISSING_HANDLER_TIMEOUT.name())),
                 webhook));
         if (hasEvents) {
             subscriptions.putIfAbsent(name, subscription);

@@ -72,6 +72,23 @@ class SubscriptionConfigTest {
     }
 
     @Test
+    void onlyASubscriptionThatStatesNeitherPolicyNorTimeoutSetsEventsAside() {
+        assertThat(setsAside("switched-off", Map.of("sales.refund", "the bank moves")))
+                .isTrue();
+        assertThat(setsAside("on-missing-handler", "auto")).isTrue();
+        assertThat(setsAside("on-missing-handler", "dead")).isFalse();
+        assertThat(setsAside("missing-handler-timeout", "7d")).isFalse();
+    }
+
+    private static boolean setsAside(String key, Object value) {
+        return read(minimalWith("subscriptions.billing.events", List.of("*"), "subscriptions.billing." + key, value))
+                .subscriptions()
+                .getFirst()
+                .missing()
+                .setsAside();
+    }
+
+    @Test
     void reportsInvalidSubscriptions() {
         assertThat(read(minimalWith("subscriptions.billing.workers", 1)).incomplete())
                 .singleElement()

@@ -11,6 +11,7 @@ import static j2html.TagCreator.li;
 import static j2html.TagCreator.ol;
 import static j2html.TagCreator.p;
 import static j2html.TagCreator.section;
+import static j2html.TagCreator.span;
 import static j2html.TagCreator.summary;
 import static j2html.TagCreator.text;
 import static j2html.TagCreator.ul;
@@ -119,7 +120,11 @@ public final class OverviewPage {
                                 a(caption(target)).withHref(address(target)).withClass(style));
         return div().withClass("next-step")
                 .with(page.stream())
-                .condWith(!concern.command().isEmpty(), code(concern.command()).withClass("shell"));
+                .condWith(!concern.command().isEmpty(), code(concern.command()).withClass("shell"))
+                .condWith(
+                        !concern.alternative().isEmpty(),
+                        span("or"),
+                        code(concern.alternative()).withClass("shell"));
     }
 
     private DomContent line(Line line) {

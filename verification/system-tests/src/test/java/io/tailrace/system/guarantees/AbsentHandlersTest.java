@@ -89,7 +89,9 @@ class AbsentHandlersTest {
         awaitWaiting(TestApplication.COMMANDS);
         assertThat(pipeline.run("status"))
                 .contains(
-                        "shop.bill (missing, 1 waiting)", "Deploy its handler", "Subscription billing is not running");
+                        "shop.bill (missing, 1 waiting)",
+                        "Deploy the release that has its handler",
+                        "Subscription billing is not running");
         assertThat(gauge(metrics, "has.handlers", BillingHandler.BILLING)).isZero();
 
         CommandExecutor application = startExecutor(commands("shop.bill"));

@@ -46,7 +46,7 @@ class EndedPatternTest {
     @Test
     void oneCallGivesThemUp() throws Exception {
         assertThat(shop.parts.run(EndedPatternTest::withBilling, "status -o json", 0))
-                .contains("tailrace " + CANCEL);
+                .contains("has no handler");
         assertThat(shop.parts.run("commands cancel --name " + REMOVED, 2)).contains("together with --channel");
         assertThat(shop.parts.run(CANCEL + " --dry-run").lines().filter(line -> line.contains("would-be-ok")))
                 .hasSize(2 * KEYS);

@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
+import org.apache.kafka.clients.admin.Admin;
 
 /** An installation with the default routes, in which only the application's file has the subscription {@code billing}. */
 final class SubscribedShop implements AutoCloseable {
@@ -67,6 +68,22 @@ final class SubscribedShop implements AutoCloseable {
                         .as(executor.health().detail())
                         .isTrue());
         return executor;
+    }
+
+    /** Waits until so many executors have a share of the subscription's partitions. */
+    void awaitExecutorsWithPartitions(int count) {
+        String group = parts.config()
+                .namespace()
+                .executorGroup(BILLING, parts.config().source().name());
+        try (Admin admin = stack.admin()) {
+            await().atMost(TIMEOUT)
+                    .until(() -> admin.describeConsumerGroups(List.of(group)).all().get().values().stream()
+                                    .flatMap(each -> each.members().stream())
+                                    .filter(member ->
+                                            !member.assignment().topicPartitions().isEmpty())
+                                    .count()
+                            == count);
+        }
     }
 
     /** Commits an event with this number for each key. */
