@@ -6,8 +6,12 @@ import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.format.Contracts;
 import io.tailrace.contract.name.NamePattern;
+import io.tailrace.contract.name.RowName;
 import io.tailrace.contract.name.TableNames;
+import io.tailrace.contract.pattern.PatternWait;
+import io.tailrace.contract.pattern.Patterns;
 import io.tailrace.contract.record.Place;
+import io.tailrace.contract.route.RoutePattern;
 import io.tailrace.executor.claim.ClaimRequest;
 import io.tailrace.executor.claim.EventContent;
 import io.tailrace.executor.handler.Handlers;
@@ -28,6 +32,7 @@ import io.tailrace.postgres.SchemaCheck;
 import io.tailrace.postgres.Sql;
 import io.tailrace.postgres.outbox.OutboxReader;
 import io.tailrace.postgres.outbox.OutboxRow;
+import io.tailrace.schema.PatternTable;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Clock;
@@ -68,6 +73,7 @@ public final class FastPath implements AutoCloseable {
     private final String ceSource;
     private final OutboxReader outbox;
     private final PauseTable pauseTable;
+    private final PatternTable patternTable;
     private final LimitRules limits;
     private final Contracts contracts;
     private final SingleRowRunner runner;
@@ -85,7 +91,10 @@ public final class FastPath implements AutoCloseable {
         DUPLICATE,
         /** An executor or another application is handling the event now. */
         RUNNING,
-        /** The event is left to the subscription: it awaits a retry, is a dead letter, or has a paused or limited name. */
+        /**
+         * The event is left to the subscription: it awaits a retry, is a dead letter, has a paused or limited name, or has a
+         * pattern that is closed or waits.
+         */
         WAITING,
         /**
          * The handler or the database failed and the transaction was rolled back, or the calling thread was interrupted
@@ -149,6 +158,7 @@ public final class FastPath implements AutoCloseable {
         this.metrics = new HandlerMetrics(registry, config.source().name(), subscription);
         this.outbox = new OutboxReader(tables);
         this.pauseTable = new PauseTable(tables, subscription);
+        this.patternTable = new PatternTable(tables);
         this.limits = new LimitRules(config.limits(), subscription);
         this.contracts = configured.contracts().contracts();
         Channel channel = Channel.of(
@@ -204,7 +214,11 @@ public final class FastPath implements AutoCloseable {
                     isSchemaChecked = true;
                 }
                 runner.channel().secrets().readIfOld(connection);
-                return new Snapshot(outbox.list(connection, ids), pauseTable.readAll(connection));
+                return new Snapshot(
+                        outbox.list(connection, ids),
+                        pauseTable.readAll(connection),
+                        patternTable.read(connection, subscription.name()),
+                        patternTable.waits(connection));
             });
         } catch (SQLException e) {
             return ids.stream().map(id -> report(null, failed(id, e))).toList();
@@ -220,7 +234,7 @@ public final class FastPath implements AutoCloseable {
             OutboxRow event = snapshot.events().get(id);
             Dispatched dispatched = event == null
                     ? withOutcome(id, Outcome.NOT_FOUND)
-                    : dispatchOne(connections, event, snapshot.pauses());
+                    : dispatchOne(connections, event, snapshot);
             all.add(report(event, dispatched));
         }
         return List.copyOf(all);
@@ -240,7 +254,7 @@ public final class FastPath implements AutoCloseable {
         }
     }
 
-    private Dispatched dispatchOne(DataSource connections, OutboxRow event, Map<String, PauseEntry> pauses) {
+    private Dispatched dispatchOne(DataSource connections, OutboxRow event, Snapshot snapshot) {
         UUID id = event.id();
         String eventName = event.name();
         ChannelHandlers handlers = runner.channel().handlers();
@@ -250,7 +264,9 @@ public final class FastPath implements AutoCloseable {
         if (event.version().isEmpty() || !hasHandler) {
             return withOutcome(id, Outcome.NOT_TAKEN);
         }
-        if (pauseTable.isPaused(pauses, eventName, event.origin().tenantId()) || limits.isLimited(eventName)) {
+        if (pauseTable.isPaused(snapshot.pauses(), eventName, event.origin().tenantId())
+                || limits.isLimited(eventName)
+                || isInDoubt(event, snapshot)) {
             return withOutcome(id, Outcome.WAITING);
         }
         ConnectionCallback<Dispatched> run = connection -> {
@@ -279,6 +295,17 @@ public final class FastPath implements AutoCloseable {
         } catch (SQLException e) {
             return failed(id, e);
         }
+    }
+
+    /** Whether another subscription may run the same handler, because a pattern has moved, has ended or waits. */
+    private boolean isInDoubt(OutboxRow event, Snapshot snapshot) {
+        RowName name = RowName.event(event.name()).name().orElseThrow();
+        int version = event.version().orElseThrow();
+        return snapshot.patterns().fateOf(name, version) != Patterns.Fate.OWED
+                || snapshot.waits().stream()
+                        .anyMatch(wait -> wait.holdsUp(subscription.name())
+                                || (wait.subscription().equals(subscription.name())
+                                        && RoutePattern.matching(name, version).contains(wait.pattern())));
     }
 
     /** @param mayRun false if the event is left to the router, which delivers it as it was inserted or makes its dead letter */
@@ -340,8 +367,9 @@ public final class FastPath implements AutoCloseable {
         return dispatched;
     }
 
-    /** The events and paused names, read once before dispatching starts. */
-    private record Snapshot(Map<UUID, OutboxRow> events, Map<String, PauseEntry> pauses) {}
+    /** The events, paused names and patterns, read once before dispatching starts. */
+    private record Snapshot(
+            Map<UUID, OutboxRow> events, Map<String, PauseEntry> pauses, Patterns patterns, List<PatternWait> waits) {}
 
     private interface ConnectionCallback<T> {
         T apply(Connection connection) throws SQLException;

@@ -355,6 +355,33 @@ class EventPipelineTest {
     }
 
     @Test
+    void eventOutsideTheOwnPatternsWaitsUnlessAnOperatorHasClosedItsPattern(Stack stack) throws Exception {
+        try (SubscriptionFixture billing = new SubscriptionFixture(stack)) {
+            billing.executor(MissingConfig.DEFAULT, Handlers.builder().add(billing.handler("*")));
+            Map<HeaderName, String> addressed = Map.of(HeaderName.ADDRESSES, BILLING);
+            UUID beforeEnd = billing.send("bank.ended", addressed);
+            UUID beforeMove = billing.send("bank.moved", addressed);
+            billing.await(beforeEnd, "PENDING turn=1 attempts=0 hold=bank.ended");
+            billing.await(beforeMove, "PENDING turn=1 attempts=0 hold=bank.moved");
+
+            stack.execute(
+                    "SELECT tailrace.change_pattern('billing', 'bank.ended', 'ENDED', '{}', NULL, false)",
+                    "SELECT tailrace.change_pattern('billing', 'bank.moved', 'MOVED', '{bank}', NULL, false)");
+            billing.await(billing.send("bank.ended", addressed), "CANCELLED");
+            billing.await(billing.send("bank.moved", addressed), "CANCELLED");
+
+            stack.execute("DELETE FROM tailrace.pause");
+            billing.await(beforeEnd, "PENDING turn=2 attempts=0 hold= ");
+            billing.await(beforeMove, "PENDING turn=2 attempts=0 hold= ");
+            billing.dispatch(beforeEnd, "bank.ended");
+            billing.dispatch(beforeMove, "bank.moved");
+            billing.await(beforeEnd, "CANCELLED");
+            billing.await(beforeMove, "PENDING turn=3 attempts=0 hold=bank.moved");
+            assertThat(billing.seen).isEmpty();
+        }
+    }
+
+    @Test
     void eventWithMissingOrDisabledHandlerWaitsForCapableExecutor(Stack stack) throws Exception {
         try (SubscriptionFixture billing = new SubscriptionFixture(stack)) {
             CommandExecutor old = billing.executor(

@@ -288,6 +288,20 @@ class FastPathTest {
         }
     }
 
+    @Test
+    void leavesEventOfAWaitingOrMovedPatternToSubscription(Stack stack) throws Exception {
+        try (FastPathFixture two = new FastPathFixture(stack)) {
+            UUID id = two.publish(null);
+            stack.execute("SELECT tailrace.add_pattern_wait('billing', 'shop.*', 'MOVED_HERE', 'old', 'shop.*', now())");
+            assertThat(two.dispatch(id).outcome()).isEqualTo(Outcome.WAITING);
+            stack.execute(
+                    "DELETE FROM tailrace.subscription_wait",
+                    "SELECT tailrace.change_pattern('billing', 'shop.*', 'MOVED', '{new}', NULL, false)");
+            assertThat(two.dispatch(id).outcome()).isEqualTo(Outcome.WAITING);
+            assertThat(two.row(id)).isEqualTo("none");
+        }
+    }
+
     /** The inbox would otherwise skip the delivery through Kafka, which has the secret. */
     @Test
     void leavesScrubbedOrMalformedRowToSubscription(Stack stack) throws Exception {

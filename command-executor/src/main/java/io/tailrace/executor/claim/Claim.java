@@ -72,6 +72,11 @@ public record Claim(
         return new Claim(changed, verdict, row, waitMillis, blockerId, detail, xid);
     }
 
+    /** Returns a copy for a row that this transaction has cancelled. */
+    public Claim settled() {
+        return new Claim(request, Verdict.SETTLED, row, 0, null, detail, xid);
+    }
+
     static Claim run(ClaimRequest request, ClaimedRow row, long xid) {
         return new Claim(request, Verdict.RUN, row, 0, null, "", xid);
     }

@@ -148,7 +148,11 @@ final class RowClaimer {
             LOG.debug("Cannot read an event's payload from Kafka: {}", task.record(), unreachable);
             return new Claimed(claim, channel.policy(claim, task).payloadUnreachable());
         }
-        RowDecision decision = findHandler(connection, task, claim);
+        Optional<CommandHandler> handler = channel.handlers().findHandler(claim);
+        if (handler.isEmpty() && ClosedPatterns.cancel(connection, claim, channel)) {
+            return new Claimed(claim.settled(), REPORT);
+        }
+        RowDecision decision = runOrWait(connection, task, claim, handler);
         return switch (decision) {
             case RunHandler run -> prepareRun(connection, turn, task, claim, run);
             case Complete _, Report _, Forward _, Wait _, Pause _, MarkDead _, Readmit _, ClaimAgain _ ->
@@ -222,8 +226,8 @@ final class RowClaimer {
                 : null;
     }
 
-    private RowDecision findHandler(Connection connection, RowTask task, Claim claim) throws SQLException {
-        Optional<CommandHandler> handler = channel.handlers().findHandler(claim);
+    private RowDecision runOrWait(Connection connection, RowTask task, Claim claim, Optional<CommandHandler> handler)
+            throws SQLException {
         Optional<RowDecision> forward =
                 handler.isPresent() ? Optional.empty() : context.peers().forward(task.record());
         if (forward.isPresent()) {

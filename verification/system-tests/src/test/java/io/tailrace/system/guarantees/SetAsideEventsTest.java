@@ -93,6 +93,24 @@ class SetAsideEventsTest {
         shop.awaitHandled(1, 2, 3, 4);
     }
 
+    @Test
+    void keysGoOnPastTheEventsOfAnEndedPattern() throws Exception {
+        shop.deploy(KEPT, ADDED).close();
+        shop.publish(ADDED, 1);
+        shop.publish(KEPT, 2);
+        shop.publish(ADDED, 3);
+        shop.publish(KEPT, 4);
+        shop.deploy(KEPT);
+        shop.awaitWaiting(4);
+
+        shop.stack.execute(
+                "SELECT tailrace.change_pattern('billing', '%s', 'ENDED', '{}', NULL, false)".formatted(ADDED),
+                "SELECT tailrace.resume_events('billing', '%s')".formatted(ADDED));
+
+        shop.awaitHandled(2, 4);
+        assertThat(inbox("status = 'CANCELLED'")).isEqualTo(2 * KEYS);
+    }
+
     /** The name that no executor handles shows that the wait has passed. */
     @Test
     void newVersionWaitsWhileAnyExecutorHandlesAnother() throws Exception {
