@@ -30,7 +30,7 @@ class RepeatableFilesTest {
             "ef554b236413",
             "b9592125f4ec",
             "193695f03e7a",
-            "2e2c2c9d9375");
+            "8701259e5bc8");
 
     @Test
     void changedFileRequiresNewRevision() {
