@@ -131,7 +131,7 @@ public final class Enroller {
                                 .formatted(
                                         wait.subscription(),
                                         wait.cause(),
-                                        wait.remedy().replace("\n", " ; ")))
+                                        String.join(" ; ", wait.waysOut())))
                         .collect(Collectors.joining(" ; ")));
     }
 

@@ -109,13 +109,16 @@ public final class SubscriptionStartTable {
                 fromEarliest);
     }
 
-    public void copy(String from, String to) throws SQLException {
+    /** @param pattern empty for all patterns */
+    public void copy(String from, String to, Optional<String> pattern) throws SQLException {
         Sql.run(
                 connection,
-                "INSERT INTO %1$s SELECT ?, pattern, since, from_earliest FROM %1$s WHERE subscription = ? ON CONFLICT DO NOTHING"
+                ("INSERT INTO %1$s SELECT ?, pattern, since, from_earliest FROM %1$s"
+                                + " WHERE subscription = ? AND ? IN (pattern, '') ON CONFLICT DO NOTHING")
                         .formatted(starts),
                 to,
-                from);
+                from,
+                pattern.orElse(""));
     }
 
     public void delete(String subscription) throws SQLException {

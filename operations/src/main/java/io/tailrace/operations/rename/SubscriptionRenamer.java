@@ -1,42 +1,32 @@
 package io.tailrace.operations.rename;
 
+import io.tailrace.contract.pattern.Patterns;
+import io.tailrace.schema.PatternTable;
+import io.tailrace.contract.pattern.PatternChange;
+import java.sql.Connection;
+import java.time.temporal.ChronoUnit;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.name.OperationsKey;
-import io.tailrace.contract.route.RoutePattern;
-import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.kafka.client.KafkaClients;
 import io.tailrace.kafka.offsets.SubscriptionRecords;
-import io.tailrace.kafka.read.CompactedTopicReader;
-import io.tailrace.kafka.read.LaneView;
-import io.tailrace.kafka.read.TopicScanner;
-import io.tailrace.kafka.store.StoredRow;
-import io.tailrace.kafka.store.StoredRowPrefix;
 import io.tailrace.kafka.subscription.Enrollments;
 import io.tailrace.kafka.topic.OperationsTopic;
 import io.tailrace.kafka.topic.RecordedSubscriptions;
-import io.tailrace.kafka.topic.TopicCatalog;
-import io.tailrace.kafka.topic.TopicDefaults;
-import io.tailrace.kafka.topic.TopicProvisioner;
 import io.tailrace.operations.OperatorDatabase;
-import io.tailrace.operations.StoredValues;
 import io.tailrace.operations.reconcile.Reconciliation;
 import io.tailrace.operations.rename.SubscriptionRows.Open;
 import io.tailrace.operations.replay.Replay;
 import io.tailrace.operations.subscription.SubscriptionCleaner;
 import io.tailrace.postgres.Commits;
-import io.tailrace.postgres.SubscriptionStartTable;
 import java.sql.SQLException;
 import java.time.Clock;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.UUID;
 import java.util.function.Consumer;
 import org.apache.kafka.clients.admin.Admin;
-import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 
 /**
  * Renames a subscription whose executors are stopped. Opens its clients for each call. Thread-safe.
@@ -44,7 +34,7 @@ import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
  * <table>
  * <caption>The steps, each of which a second run repeats without harm</caption>
  * <tr><td>1</td><td>notes the new name, which stops the old one, holds the new one back, and tells a second run from a taken name</td></tr>
- * <tr><td>2</td><td>hands over the rows, in one transaction for each source; from here the new name repeats no event</td></tr>
+ * <tr><td>2</td><td>hands over the rows and the patterns, in one transaction for each source; from here the new name repeats no event</td></tr>
  * <tr><td>3</td><td>hands over the enrollment and the offsets; the new name keeps the address, which the unread records have</td></tr>
  * <tr><td>4</td><td>sends the pending and dead rows again, because the router keeps them under the old name</td></tr>
  * <tr><td>5</td><td>forgets the old name, whose enrollment has kept the routers addressing until here, and notes the end</td></tr>
@@ -75,11 +65,7 @@ public final class SubscriptionRenamer {
      * @throws StartRefused if a name is invalid, or the old one is still configured
      */
     public SubscriptionRenamer(TailraceConfig config, String from, String to, Clock clock, Consumer<String> progress) {
-        SubscriptionCleaner.requireValidName(from);
-        SubscriptionCleaner.requireValidName(to);
-        if (from.equals(to)) {
-            throw new StartRefused("the new name is the same as the old one");
-        }
+        HandOverChecks.requireDistinctNames(from, to);
         if (config.subscriptionNames().contains(from)) {
             throw new StartRefused("subscription %s is still configured: first change its name to %s in 'subscriptions'"
                     .formatted(from, to));
@@ -96,6 +82,7 @@ public final class SubscriptionRenamer {
      * @throws io.tailrace.operations.OperationFailedException if a step fails; repeat the call
      */
     public Result rename(Replay.OperatorRequest request) {
+        OlderParts.refuseIfRunning(config);
         OperationsTopic operations = new OperationsTopic(config);
         Map<String, String> renames = operations.read(PREFIX);
         String noted = renames.getOrDefault(from, "");
@@ -115,17 +102,18 @@ public final class SubscriptionRenamer {
         });
         SubscriptionCleaner cleaner = new SubscriptionCleaner(config, from);
         try (Admin admin = KafkaClients.admin(config.kafka())) {
-            config.eachSource().forEach(one -> requireStoppedAndPermitted(one, admin));
+            config.eachSource().forEach(one -> HandOverChecks.requireStoppedAndPermitted(one, admin, from));
+            
             if (noted.isEmpty()) {
                 requireOnlyTheOldName(admin);
-                requireRowsOfWaitingEvents();
+                HandOverChecks.requireRowsOfWaitingEvents(config, from);
             }
-            config.eachSource().forEach(this::requirePayloads);
+            config.eachSource().forEach(one -> HandOverChecks.requirePayloads(one, from, _ -> true, clock));
             List<String> topics = cleaner.forget(new Replay.OperatorRequest(request.id(), request.operator(), true))
                     .topics();
             Open open = countOpen(from).plus(countOpen(to));
             if (!request.dryRun()) {
-                createTopics(admin);
+                HandOverChecks.createTopics(config, admin, to);
                 if (noted.isEmpty()) {
                     // The checks take time, and only the note keeps an executor from beginning the new name.
                     requireOnlyTheOldName(admin);
@@ -147,25 +135,6 @@ public final class SubscriptionRenamer {
                         .call(
                                 "looking for subscription " + from,
                                 connection -> new SubscriptionRows(connection, source.tables(), from).hasStart()));
-    }
-
-    private void requireStoppedAndPermitted(TailraceConfig one, Admin admin) {
-        String group = new SubscriptionRecords(one, from).group();
-        if (!AdminCalls.isKnownToBeIdle(admin, group)) {
-            throw new StartRefused(
-                    ("an executor still runs subscription %s, or ACLs hide its group %s: stop its executors first."
-                                    + " One that was killed stays in the group until its session times out")
-                            .formatted(from, group));
-        }
-        if (!new OperatorDatabase(one.source())
-                .call(
-                        "looking for the subscriptions' starts",
-                        connection -> new SubscriptionStartTable(
-                                        connection, one.source().tables())
-                                .isUsable())) {
-            throw new StartRefused(
-                    "this role may not write the table subscription_start: grant what tailrace config print grants lists");
-        }
     }
 
     /** Merging two subscriptions would mark events as handled that one of them still owes. */
@@ -201,54 +170,6 @@ public final class SubscriptionRenamer {
                 || new Enrollments(one).read(name).isPresent();
     }
 
-    /** Only inbox rows are handed over, and the offsets are past the events that wait in the router. */
-    private void requireRowsOfWaitingEvents() {
-        LaneView<Optional<UUID>> lanes = new LaneView<>(
-                StoredValues::changelogKey,
-                (lane, _) -> lane.channel().equals(from),
-                record -> StoredValues.changelogValue(record, StoredRow::read)
-                        .record()
-                        .headers()
-                        .text(HeaderName.CE_ID)
-                        .flatMap(OperatorDatabase::parseUuid),
-                Integer.MAX_VALUE);
-        try {
-            new CompactedTopicReader(config.kafka(), StoredRowPrefix.changelog(config.namespace()))
-                    .scan(_ -> true, TopicScanner.READ_TIMEOUT, lanes::apply);
-        } catch (UnknownTopicOrPartitionException noRouterHasRun) {
-            return;
-        }
-        for (TailraceConfig one : config.eachSource()) {
-            List<UUID> waiting = lanes.lanes().entrySet().stream()
-                    .filter(lane -> lane.getKey().source().equals(one.ceSource()))
-                    .flatMap(lane -> lane.getValue().values().stream().flatMap(Optional::stream))
-                    .toList();
-            List<UUID> lost = new OperatorDatabase(one.source())
-                    .call(
-                            "looking for the rows of waiting events",
-                            connection -> new SubscriptionRows(
-                                            connection, one.source().tables(), from)
-                                    .lacking(waiting));
-            if (!lost.isEmpty()) {
-                throw new StartRefused(
-                        ("the inbox has lost the rows of %d of the waiting events of %s, such as %s. Under the old name,"
-                                        + " run tailrace reconcile --since, or let them finish, and then rename it")
-                                .formatted(lost.size(), from, lost.getFirst()));
-            }
-        }
-    }
-
-    /** The old name's dead letters and waiting rows may be the last copies of their payloads. */
-    private void requirePayloads(TailraceConfig one) {
-        List<UUID> lost = new Reconciliation(one, clock).withoutPayload(named(from));
-        if (!lost.isEmpty()) {
-            throw new StartRefused(
-                    ("the raw topic and the outbox no longer have %d of the waiting and dead events of %s, such as %s."
-                                    + " Under the old name, let them finish, or replay or discard them, and then rename it")
-                            .formatted(lost.size(), from, lost.getFirst()));
-        }
-    }
-
     private Open countOpen(String name) {
         return config.sources().stream()
                 .map(source -> new OperatorDatabase(source)
@@ -258,17 +179,8 @@ public final class SubscriptionRenamer {
                 .reduce(Open.NONE, Open::plus);
     }
 
-    private void createTopics(Admin admin) {
-        // The partitions are fitted first, because a failure there must not leave the default count.
-        TailraceConfig fitted = TopicDefaults.fitted(config.with(TopicDefaults.fitPartitions(admin, config)));
-        new TopicProvisioner(
-                        admin,
-                        config.kafka().bootstrapServers(),
-                        config.topics().autoCreate())
-                .ensure(new TopicCatalog(fitted).restorableTopics(to));
-    }
-
     private void handOver(TailraceConfig one, Admin admin) {
+        new PatternHistories(one).merge(from, Optional.empty());
         new OperatorDatabase(one.source()).call("renaming subscription " + from, connection -> {
             connection.setAutoCommit(false);
             new SubscriptionRows(connection, one.source().tables(), from).handOverTo(to, rows -> {
@@ -276,6 +188,7 @@ public final class SubscriptionRenamer {
                     progress.accept("copied %d inbox rows".formatted(rows));
                 }
             });
+            handOverPatterns(new PatternTable(one.source().tables()), connection);
             Commits.commit(connection);
             return true;
         });
@@ -286,12 +199,42 @@ public final class SubscriptionRenamer {
             enrollments.read(from).ifPresent(enrollment -> enrollments.write(to, enrollment));
             new SubscriptionRecords(one, from).handOverTo(successor, admin);
         }
-        new Reconciliation(one, clock).run(named(to), Optional.empty(), false);
+        openAwaitedPatterns(one, admin);
+        new Reconciliation(one, clock).run(HandOverChecks.named(to), Optional.empty(), false);
     }
 
-    /** Only handlers may declare the subscription, and its inbox rows need no patterns. */
-    private static SubscriptionConfig named(String name) {
-        return new SubscriptionConfig(name, List.of(RoutePattern.ALL));
+    /** The other subscriptions' histories name the old name as the side of a move, or as one that ran beside them. */
+    private void handOverPatterns(PatternTable table, Connection connection) throws SQLException {
+        for (Map.Entry<String, Patterns> each : table.readAll(connection).entrySet()) {
+            boolean isOwn = each.getKey().equals(from);
+            for (PatternChange change : each.getValue().changes()) {
+                if (isOwn || change.others().contains(from)) {
+                    table.copy(connection, isOwn ? to : each.getKey(), change.renaming(from, to));
+                }
+            }
+        }
+    }
+
+    /** A release that renames a subscription may also give it a handler, whose events it has published while it waited. */
+    private void openAwaitedPatterns(TailraceConfig one, Admin admin) {
+        PatternHistories histories = new PatternHistories(one);
+        AwaitedPatterns further = AwaitedPatterns.of(to, histories.waits(), wait -> wait.other().equals(from))
+                .beyond(histories.read(from).open());
+        if (further.waits().isEmpty()) {
+            return;
+        }
+        EventsIntoRows rows = new EventsIntoRows(one, admin, to);
+        if (histories.enrollment(to).isEmpty() || rows.isCatchingUp(to)) {
+            progress.accept(("%1$s has yet to catch up, so its further patterns begin at its start. To fetch the events of"
+                            + " its wait, run then: tailrace reconcile --subscription %1$s --since %2$s")
+                    .formatted(to, further.waits().getFirst().since().truncatedTo(ChronoUnit.SECONDS)));
+            return;
+        }
+        histories.change(further::open);
+        histories.merge(to, Optional.empty());
+        histories.awaitRouters(admin, to);
+        further.fetch(rows);
+        rows.addOwnUnread(rows.streamEnds());
     }
 
     /** Without this record, the secrets of events that the new name still owes could be scrubbed before it starts. */

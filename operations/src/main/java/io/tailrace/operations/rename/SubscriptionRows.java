@@ -121,7 +121,7 @@ final class SubscriptionRows {
             progress.accept(rows);
         }
         new CorrectionTable(tables).rename(connection, name, successor);
-        starts.copy(name, successor);
+        starts.copy(name, successor, Optional.empty());
         starts.delete(name);
         Sql.run(
                 connection,

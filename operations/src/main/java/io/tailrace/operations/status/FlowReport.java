@@ -102,8 +102,7 @@ public record FlowReport(List<Stage> stages) {
 
     /** Says what to do about a subscription that is not meant to run again. */
     static String ifGone(String subscription) {
-        return " If you are renaming it, run tailrace subscriptions rename %s <new name>.".formatted(subscription)
-                + " A new subscription that takes its events waits for that, unless the new one states from. "
+        return " If you are renaming it, run tailrace subscriptions rename %s <new name>. ".formatted(subscription)
                 + Renames.adviceAfterEarlyStart(subscription);
     }
 

@@ -1,5 +1,7 @@
 package io.tailrace.operations.status;
 
+import io.tailrace.contract.pattern.PatternWait;
+import io.tailrace.schema.PatternTable;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.kafka.client.ReplicationCheck.TooFewBrokers;
 import io.tailrace.operations.deadletter.DeadLetterSummary;
@@ -31,6 +33,14 @@ public interface Readings extends StallReadings {
                 database -> database.call(
                         "checking the moved tables",
                         connection -> MovedTableCheck.problems(connection, source.tables())));
+    }
+
+    /** The patterns that wait for an operator. */
+    default Reading<List<PatternWait>> patternWaits(SourceConfig source) {
+        return fromDatabase(
+                source,
+                List.of("pattern waits"),
+                database -> database.call("reading the waits of subscriptions", new PatternTable(source.tables())::waits));
     }
 
     /** The topic settings under which Kafka removes records that a part needs, each with its remedy. */

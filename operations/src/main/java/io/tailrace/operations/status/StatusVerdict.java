@@ -1,5 +1,6 @@
 package io.tailrace.operations.status;
 
+import io.tailrace.contract.pattern.PatternWait;
 import io.tailrace.contract.Plural;
 import io.tailrace.contract.config.InboundConfig;
 import io.tailrace.contract.config.SourceConfig;
@@ -267,6 +268,13 @@ public record StatusVerdict(Concern headline, List<Concern> others, FlowReport f
                     .orElse(List.of())
                     .forEach(problem -> concerns.add(
                             Concern.of(Kind.MOVED_TABLE, "A moved table" + suffix + " needs an operator", problem)));
+            PatternWait.mostTelling(take(database(source), "The waits of subscriptions", all.patternWaits(source))
+                            .orElse(List.of()))
+                    .forEach(wait -> concerns.add(Concern.of(
+                                    Kind.PART_WAITING,
+                                    "Subscription %s%s %s".formatted(wait.subscription(), suffix, wait.cause()),
+                                    "It waits so that no event is handled twice.")
+                            .listing(wait.waysOut(), Line::of)));
             if (!unreadableServers.contains(KAFKA)) {
                 checkIdleSubscriptions(all, source, flow);
             }

@@ -1,5 +1,7 @@
 package io.tailrace.operations.subscription;
 
+import io.tailrace.contract.pattern.PatternWait;
+import io.tailrace.schema.PatternTable;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;
@@ -85,7 +87,7 @@ public final class SubscriptionCleaner {
     }
 
     /**
-     * Ends its enrollment, cancels its open inbox rows, deletes its pauses, limits, corrections and dead letters, and asks the routers to
+     * Ends its enrollment, cancels its open inbox rows, deletes its patterns, pauses, limits, corrections and dead letters, and asks the routers to
      * delete its waiting rows.
      *
      * @throws StartRefused when an executor still runs it
@@ -100,6 +102,7 @@ public final class SubscriptionCleaner {
                     .filter(topic -> exists(admin, topic))
                     .toList();
         }
+        config.sources().forEach(this::refuseIfMoving);
         Map<String, Long> names = countOpenRows();
         RemainingState found = new RemainingState(
                 names.values().stream().mapToLong(Long::longValue).sum(),
@@ -159,6 +162,16 @@ public final class SubscriptionCleaner {
         }
     }
 
+    /** Half a move would be left. */
+    private void refuseIfMoving(SourceConfig source) {
+        for (PatternWait wait : new OperatorDatabase(source)
+                .call("reading the waits of subscriptions", new PatternTable(source.tables())::waits)) {
+            if (wait.holdsUp(name)) {
+                throw new StartRefused("a move has not finished. First run: " + wait.move());
+            }
+        }
+    }
+
     private Map<String, Long> countOpenRows() {
         Map<String, Long> names = new TreeMap<>();
         for (SourceConfig source : config.sources()) {
@@ -193,6 +206,7 @@ public final class SubscriptionCleaner {
                         connection, NamedSql.of(tables).with("is_open", OPEN).fill(CANCEL), name);
             } while (cancelled > 0);
             new CorrectionTable(tables).delete(connection, name);
+            new PatternTable(tables).forget(connection, name);
             SubscriptionStartTable starts = new SubscriptionStartTable(connection, tables);
             if (starts.isUsable()) {
                 starts.delete(name);

@@ -1,5 +1,7 @@
 package io.tailrace.cli.verbs.act;
 
+import io.tailrace.operations.rename.PatternMover;
+import org.jspecify.annotations.Nullable;
 import io.tailrace.cli.options.ConfigOption;
 import io.tailrace.cli.options.NameConverter;
 import io.tailrace.cli.options.ServerProbe;
@@ -21,11 +23,13 @@ import picocli.CommandLine.Parameters;
         name = "rename",
         description = {
             "Let a subscription continue under another name, with its waiting events, dead letters and pauses.",
-            "Stop its executors first, and start them with the new name afterwards. Safe to interrupt and repeat."
+            "With --pattern, move only that pattern and its unfinished events, for a handler that changes its subscription.",
+            "Stop the executors of both names first, and start the new release afterwards. Safe to interrupt and repeat."
         },
         footer = {
             "  tailrace subscriptions rename billing invoicing --dry-run",
-            "  tailrace subscriptions rename billing invoicing"
+            "  tailrace subscriptions rename billing invoicing",
+            "  tailrace subscriptions rename billing mail --pattern sales.order-placed"
         })
 @SuppressWarnings("NullAway.Init") // by picocli
 final class RenameVerb extends Verb.WithOutput {
@@ -44,8 +48,15 @@ final class RenameVerb extends Verb.WithOutput {
             index = "1",
             paramLabel = "<new>",
             converter = NameConverter.class,
-            description = "A name that no subscription has had.")
+            description = "A name that no subscription has had. With --pattern, it may exist.")
     private String to;
+
+    @Option(
+            names = "--pattern",
+            paramLabel = "<pattern>",
+            converter = NameConverter.class,
+            description = "Move only this event pattern. Both subscriptions go on.")
+    private @Nullable String pattern;
 
     @Option(names = "--dry-run", description = "Check and count; nothing is written.")
     private boolean dryRun;
@@ -55,6 +66,34 @@ final class RenameVerb extends Verb.WithOutput {
 
     @Override
     public Integer call() {
+        return pattern == null ? rename() : move(pattern);
+    }
+
+    private int move(String moved) {
+        TailraceConfig loadedConfig = config.readAndDiscover(ServerProbe.KAFKA, ServerProbe.POSTGRES);
+        refuseCopy(loadedConfig);
+        PatternMover.Result result;
+        String outcome;
+        try (LoggedAction log = new LoggedAction(spec, loadedConfig)) {
+            result = new PatternMover(loadedConfig, from, to, moved, Clock.systemUTC()).move(operator.toRequest(dryRun));
+            outcome = result.wasDone() ? "already-moved" : dryRun ? "would-move" : "moved";
+            log.complete(outcome);
+        }
+        output.printRow(new OutputRow()
+                .with("subscription", to)
+                .with("formerName", from)
+                .with("pattern", moved)
+                .with("deliveries", result.unfinished())
+                .with("outcome", outcome));
+        err().println("the pattern's unread events go along too, and are not counted here");
+        err().println(
+                        dryRun || result.wasDone()
+                                ? "nothing was written"
+                                : "start the release that has the handler in " + to);
+        return ExitCodes.OK;
+    }
+
+    private int rename() {
         TailraceConfig loadedConfig = config.readAndProbe(ServerProbe.KAFKA, ServerProbe.POSTGRES);
         refuseCopy(loadedConfig);
         SubscriptionRenamer.Result result;

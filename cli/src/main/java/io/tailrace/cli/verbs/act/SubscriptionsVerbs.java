@@ -1,5 +1,7 @@
 package io.tailrace.cli.verbs.act;
 
+import io.tailrace.operations.rename.PatternEnder;
+import org.jspecify.annotations.Nullable;
 import io.tailrace.cli.options.ConfigOption;
 import io.tailrace.cli.options.NameConverter;
 import io.tailrace.cli.options.ServerProbe;
@@ -45,11 +47,13 @@ public final class SubscriptionsVerbs extends Verb.Group {
             name = "forget",
             description = {
                 "Delete the waiting events, dead letters and pauses of a subscription that is no longer configured.",
-                "These events are never handled. Restart all executors and routers without the subscription first."
+                "These events are never handled. Restart all executors and routers without the subscription first.",
+                "With --pattern, end only that pattern and give up its unhandled events, once its handler is gone for good."
             },
             footer = {
                 "  tailrace subscriptions forget billing --dry-run",
-                "  tailrace subscriptions forget billing --why 'replaced by invoicing'"
+                "  tailrace subscriptions forget billing --why 'replaced by invoicing'",
+                "  tailrace subscriptions forget billing --pattern sales.order-placed --why 'handler removed'"
             })
     static final class ForgetVerb extends Verb.WithOutput {
 
@@ -59,8 +63,15 @@ public final class SubscriptionsVerbs extends Verb.Group {
         @Parameters(
                 paramLabel = "<subscription>",
                 converter = NameConverter.class,
-                description = "The name of the removed subscription.")
+                description = "The name of the subscription.")
         private String name;
+
+        @Option(
+                names = "--pattern",
+                paramLabel = "<pattern>",
+                converter = NameConverter.class,
+                description = "End only this event pattern. The subscription goes on.")
+        private @Nullable String pattern;
 
         @Option(names = "--dry-run", description = "Count what would be deleted; nothing is written.")
         private boolean dryRun;
@@ -72,6 +83,26 @@ public final class SubscriptionsVerbs extends Verb.Group {
         public Integer call() {
             TailraceConfig loadedConfig = config.readAndProbe(ServerProbe.KAFKA, ServerProbe.POSTGRES);
             refuseCopy(loadedConfig);
+            return pattern == null ? forget(loadedConfig) : end(loadedConfig, pattern);
+        }
+
+        private int end(TailraceConfig loadedConfig, String ended) {
+            PatternEnder.Result result;
+            try (LoggedAction log = new LoggedAction(spec, loadedConfig)) {
+                result = new PatternEnder(loadedConfig, name, ended).end(operator.toRequest(dryRun));
+                log.complete("forgotten");
+            }
+            output.printRow(new OutputRow()
+                    .with("subscription", name)
+                    .with("patterns", result.patterns())
+                    .with("deliveries", result.givenUp())
+                    .with("outcome", dryRun ? "would-forget" : "forgotten"));
+            err().println("the pattern's unread events are given up too, and are not counted here");
+            err().println(dryRun ? "nothing was written" : "an executor that starts with the pattern opens it again");
+            return ExitCodes.OK;
+        }
+
+        private int forget(TailraceConfig loadedConfig) {
             SubscriptionCleaner.RemainingState found;
             try (LoggedAction log = new LoggedAction(spec, loadedConfig)) {
                 found = new SubscriptionCleaner(loadedConfig, name).forget(operator.toRequest(dryRun));

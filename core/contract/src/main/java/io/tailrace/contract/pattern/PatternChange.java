@@ -36,6 +36,16 @@ public record PatternChange(String pattern, Instant at, Kind kind, boolean fromE
         this(pattern, at, kind, false, others);
     }
 
+    /** Returns this change with another name for one of the other subscriptions. */
+    public PatternChange renaming(String from, String to) {
+        return new PatternChange(
+                pattern,
+                at,
+                kind,
+                fromEarliest,
+                others.stream().map(other -> other.equals(from) ? to : other).toList());
+    }
+
     /** Whether the pattern takes events from this change on. */
     public boolean opens() {
         return kind == Kind.OPENED || kind == Kind.RECEIVED;

@@ -58,8 +58,8 @@ public record PatternWait(
         return "tailrace subscriptions rename %s %s --pattern %s".formatted(other, subscription, quoted(otherPattern));
     }
 
-    /** Returns the command that withdraws the wait of a release which was given up. */
-    public String withdrawal() {
+    /** Returns the command that ends a pattern, or withdraws its wait. */
+    public static String forget(String subscription, String pattern) {
         return "tailrace subscriptions forget %s --pattern %s".formatted(subscription, quoted(pattern));
     }
 
@@ -75,24 +75,31 @@ public record PatternWait(
         };
     }
 
-    /** Names each way out, in full sentences. */
-    public String remedy() {
-        String stopAndMove = "stop the executors of both subscriptions, and run %s".formatted(move());
-        String further = "If it is a further reader of these events, set subscriptions.%s.from: earliest (or latest, or the attribute from of @OnEvent)"
-                .formatted(subscription);
+    /** Returns one line for each way out, which ends in a command or a setting. */
+    public List<String> waysOut() {
+        String stopAndMove = "stop the executors of both subscriptions, and run: " + move();
+        String further = "If it is a further reader of these events, state where it begins, here or on @OnEvent:"
+                + " subscriptions.%s.from: earliest".formatted(subscription);
+        String withdraw = "If its release is gone for good, run: " + forget(subscription, pattern);
         return switch (kind) {
-            case MOVED_AWAY -> "To move the pattern back, %s".formatted(stopAndMove);
-            case MOVED_HERE -> "So that no event is handled twice or lost, %s".formatted(stopAndMove);
+            case MOVED_AWAY -> List.of("To move the pattern back, " + stopAndMove, withdraw);
+            case MOVED_HERE -> List.of("To move the pattern too, " + stopAndMove, withdraw);
             case FORMER_NAME ->
-                ("%s. If only the name has changed, stop the executors of %s, and run tailrace subscriptions rename %2$s %s\n"
-                                + "If a handler has moved, %s")
-                        .formatted(further, other, subscription, stopAndMove);
+                List.of(
+                        further,
+                        "If only the name has changed, stop the executors of %1$s, and run: tailrace subscriptions rename %1$s %2$s"
+                                .formatted(other, subscription),
+                        "If a handler has moved, " + stopAndMove,
+                        withdraw);
             case FORMER_HANDLER ->
-                ("If the handler has moved, %s\n%s, deploy that, and fetch the events of the wait with"
-                                + " tailrace reconcile --subscription %s --since %s")
-                        .formatted(stopAndMove, further, subscription, since.truncatedTo(ChronoUnit.SECONDS));
-            case BESIDE -> "";
-            case MOVING -> "If the verb was interrupted, or the database was restored, %s".formatted(stopAndMove);
+                List.of(
+                        "If the handler has moved, " + stopAndMove,
+                        further,
+                        "Once that setting is deployed, fetch the events of the wait: tailrace reconcile --subscription %s --since %s"
+                                .formatted(subscription, since.truncatedTo(ChronoUnit.SECONDS)),
+                        withdraw);
+            case BESIDE -> List.of();
+            case MOVING -> List.of("If the verb was interrupted, or the database was restored, " + stopAndMove);
         };
     }
 

@@ -1,5 +1,9 @@
 package io.tailrace.kafka.subscription;
 
+import io.tailrace.kafka.topic.TopicProvisioner;
+import io.tailrace.contract.config.TailraceConfig;
+import org.apache.kafka.common.IsolationLevel;
+import java.util.stream.IntStream;
 import io.tailrace.kafka.client.AdminCalls;
 import java.util.List;
 import java.util.Map;
@@ -44,6 +48,20 @@ public record CatchUp(
         patterns = List.copyOf(patterns);
         streamStart = List.copyOf(streamStart);
         ranges = ranges.map(List::copyOf);
+    }
+
+    /** Returns a catch-up without ranges, after which the subscription reads the stream from its present ends. */
+    public static CatchUp beforeStream(Admin admin, TailraceConfig config, Origin origin, List<String> patterns) {
+        String stream = config.topicNames().subscriptionStream();
+        String id = new TopicProvisioner(admin, config.kafka().bootstrapServers(), false)
+                .awaitTopicIds(List.of(stream))
+                .getOrDefault(stream, "");
+        Map<TopicPartition, Long> ends = AdminCalls.listOffsets(
+                admin, AdminCalls.listPartitions(admin, List.of(stream)), OffsetSpec.latest(), IsolationLevel.READ_COMMITTED);
+        List<Long> start = IntStream.range(0, ends.size())
+                .mapToObj(partition -> ends.getOrDefault(new TopicPartition(stream, partition), 0L))
+                .toList();
+        return new CatchUp(origin, patterns, id, start, Optional.empty());
     }
 
     public CatchUp with(List<Range> planned) {

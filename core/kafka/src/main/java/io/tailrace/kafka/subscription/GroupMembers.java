@@ -1,4 +1,4 @@
-package io.tailrace.executor.subscription;
+package io.tailrace.kafka.subscription;
 
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.OperationsKey;
