@@ -1,5 +1,6 @@
 package io.tailrace.operations.rename;
 
+import io.tailrace.operations.OlderParts;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.kafka.offsets.SubscriptionRecords;
 import io.tailrace.operations.subscription.SubscriptionCleaner;

@@ -1,5 +1,6 @@
 package io.tailrace.operations.rename;
 
+import io.tailrace.operations.OlderParts;
 import java.util.UUID;
 import org.apache.kafka.common.TopicPartition;
 import io.tailrace.contract.config.TailraceConfig;

@@ -1,5 +1,6 @@
 package io.tailrace.operations.rename;
 
+import io.tailrace.operations.OlderParts;
 import io.tailrace.contract.pattern.Patterns;
 import io.tailrace.schema.PatternTable;
 import io.tailrace.contract.pattern.PatternChange;

@@ -45,7 +45,7 @@ class ChangedNameTest {
     private static final int KEYS = 50;
     private static final String PLACED = "sales.placed";
     private static final String RENAME = "subscriptions rename billing invoicing";
-    private static final String WAITS = "tailrace " + RENAME + "'. Otherwise set subscriptions.invoicing.from";
+    private static final String WAITS = "tailrace " + RENAME + " ;";
 
     private final List<CommandExecutor> executors = new ArrayList<>();
     private final MeterRegistry metrics = new SimpleMeterRegistry();
@@ -94,7 +94,7 @@ class ChangedNameTest {
         stop(old);
         shop.publish(PLACED, 2);
         shop.awaitRouted(shop.parts.topics().subscriptionStream(), 2);
-        assertThat(shop.parts.run("status -o json", 0)).contains("waits for that, unless the new one states from");
+        assertThat(shop.parts.run("status -o json", 0)).contains("tailrace " + RENAME);
 
         shop.parts.run(RENAME);
         shop.publish(PLACED, 3);
@@ -107,8 +107,9 @@ class ChangedNameTest {
     @Tag("long")
     void onlyAPossibleRenamingWaits() throws Exception {
         CommandExecutor old = shop.deploy("sales.*");
-        // Beside a running subscription, the patterns must be equal.
-        awaitRunning(start(listing("archive", "*"), idle("archive", "*")), "archive");
+        CommandExecutor wider = start(listing("archive", "*"), idle("archive", "*"));
+        await().atMost(TIMEOUT)
+                .untilAsserted(() -> assertThat(wider.health().detail()).contains("rename billing archive"));
         awaitRunning(start(settings -> settings, annotated(new Reporting())), "reporting");
         executors.forEach(CommandExecutor::close);
         shop.parts.run("subscriptions forget archive");

@@ -1,19 +1,15 @@
 package io.tailrace.system.guarantees;
 
-import static io.tailrace.system.fixture.BillingHandler.BILLING;
 import static io.tailrace.system.guarantees.SubscribedShop.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.tailrace.contract.name.Namespace;
 import io.tailrace.executor.CommandExecutor;
-import io.tailrace.kafka.subscription.Enrollments;
 import io.tailrace.system.fixture.PipelineStage;
-import io.tailrace.testkit.MutableClock;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import org.apache.kafka.clients.admin.Admin;
@@ -29,10 +25,10 @@ class ChangedPatternsTest {
     private static final String OLD = "sales.order-placed";
     private static final String NEW = "sales.order-created";
 
-    /** The second events are still in the WAL when their pattern ends. */
+    /** The second events are still in the WAL when their handler is removed. */
     @Test
     @Tag("ci")
-    void unreadEventsOfAnEndedPatternWaitForAHandler(Stack stack) throws Exception {
+    void theEventsOfARemovedHandlerWaitForItsReturn(Stack stack) throws Exception {
         try (SubscribedShop shop = new SubscribedShop(stack, 20, routers -> routers)) {
             shop.deploy(OLD).close();
             shop.publish(OLD, 1);
@@ -41,7 +37,6 @@ class ChangedPatternsTest {
             shop.publish(OLD, 2);
 
             CommandExecutor renamed = shop.deploy(NEW);
-            shop.publish(OLD, 0);
             shop.publish(NEW, 3);
             shop.parts.start(PipelineStage.ENGINE);
             shop.awaitWaiting(3);
@@ -66,7 +61,8 @@ class ChangedPatternsTest {
                 Admin admin = stack.admin()) {
             shop.deploy(OLD).close();
             shop.deploy(NEW);
-            awaitPatterns(shop, NEW);
+            // The verb refuses while a member announces the pattern.
+            shop.parts.run("subscriptions forget billing --pattern " + OLD);
             shop.publish(OLD, 0);
             shop.publish(NEW, 1);
             shop.awaitHandled(1);
@@ -93,7 +89,7 @@ class ChangedPatternsTest {
 
     @Test
     @Tag("long")
-    void aPatternLastsFromTheFirstExecutorThatHasItToTheLast(Stack stack) throws Exception {
+    void aPatternLastsFromTheFirstExecutorThatHasItUntilAnOperatorEndsIt(Stack stack) throws Exception {
         try (SubscribedShop shop = new SubscribedShop(stack, 20, routers -> routers)) {
             CommandExecutor narrow = shop.deploy(OLD);
             shop.publish("stock.moved", 0);
@@ -110,8 +106,12 @@ class ChangedPatternsTest {
             shop.publish("stock.moved", 4);
             shop.awaitHandled(1, 2, 3, 4);
 
+            assertThat(shop.parts.runFailing("subscriptions forget billing --pattern stock.*"))
+                    .contains("still has the pattern stock.*");
             wide.close();
-            awaitPatterns(shop, OLD);
+            assertThat(shop.parts.runFailing("subscriptions forget billing --pattern stock.moved"))
+                    .contains("tailrace subscriptions forget billing --pattern 'stock.*'");
+            shop.parts.run("subscriptions forget billing --pattern stock.*");
             shop.publish("stock.moved", 0);
             shop.publish(OLD, 5);
             shop.awaitHandled(1, 2, 3, 4, 5);
@@ -120,36 +120,22 @@ class ChangedPatternsTest {
 
     @Test
     @Tag("long")
-    void thePatternsOfTheNewestExecutorOutlastItsCrashButNotItsRemoval(Stack stack) throws Exception {
-        MutableClock clock = MutableClock.at(Instant.now());
-        try (SubscribedShop shop = new SubscribedShop(stack, 5, routers -> routers)) {
-            shop.deploy(clock, OLD);
-            shop.deploy(OLD, NEW).close();
+    void anOldInstanceThatStartsWhileTheCanaryIsAwayEndsNoPattern(Stack stack) throws Exception {
+        try (SubscribedShop shop = new SubscribedShop(stack, 20, routers -> routers)) {
+            shop.deploy(OLD);
+            CommandExecutor canary = shop.deploy(OLD, NEW);
             shop.publish(NEW, 1);
+            shop.awaitHandled(1);
+            shop.deploy(OLD);
+            canary.close();
             shop.publish(OLD, 2);
-            shop.awaitWaiting(2);
-
-            CommandExecutor restarted = shop.deploy(OLD, NEW);
             shop.awaitHandled(1, 2);
 
-            restarted.close();
-            await().atMost(TIMEOUT).until(() -> {
-                clock.advance(Duration.ofMinutes(1));
-                return patterns(shop).equals(List.of(OLD));
-            });
+            shop.publish(NEW, 3);
+            shop.awaitRouted(shop.parts.destination("sales"), 3);
+            shop.deploy(OLD, NEW);
+            shop.publish(NEW, 4);
+            shop.awaitHandled(1, 2, 3, 4);
         }
-    }
-
-    private static void awaitPatterns(SubscribedShop shop, String... expected) {
-        await().atMost(TIMEOUT).until(() -> patterns(shop).equals(List.of(expected)));
-    }
-
-    /** None while the routers have not confirmed them. */
-    private static List<String> patterns(SubscribedShop shop) {
-        return new Enrollments(shop.parts.config())
-                .read(BILLING)
-                .filter(enrollment -> enrollment.isConfirmed())
-                .map(enrollment -> enrollment.openPatterns())
-                .orElse(List.of());
     }
 }

@@ -1,10 +1,8 @@
 package io.tailrace.system.guarantees;
 
-import static io.tailrace.system.guarantees.SubscribedShop.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
-import io.tailrace.system.fixture.PipelineSettings;
+import io.tailrace.system.fixture.PipelineStage;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import java.sql.SQLException;
@@ -21,7 +19,7 @@ class EndedPatternTest {
     private static final int KEYS = 5;
     private static final String KEPT = "sales.placed";
     private static final String REMOVED = "sales.shipped";
-    private static final String CANCEL = "commands cancel --channel billing --name " + REMOVED;
+    private static final String END = "subscriptions forget billing --pattern " + REMOVED;
 
     private SubscribedShop shop;
 
@@ -45,24 +43,30 @@ class EndedPatternTest {
 
     @Test
     void oneCallGivesThemUp() throws Exception {
+<<<<<<< HEAD
         assertThat(shop.parts.run(EndedPatternTest::withBilling, "status -o json", 0))
                 .contains("has no handler");
         assertThat(shop.parts.run("commands cancel --name " + REMOVED, 2)).contains("together with --channel");
         assertThat(shop.parts.run(CANCEL + " --dry-run").lines().filter(line -> line.contains("would-be-ok")))
                 .hasSize(2 * KEYS);
+=======
+        assertThat(shop.parts.run(END + " --dry-run -o json")).containsPattern("\"deliveries\" ?: ?" + 2 * KEYS);
+        shop.parts.stop(PipelineStage.ENGINE);
+        shop.publish(REMOVED, 5);
+>>>>>>> 1236b4f98 (Test moved handlers, ended patterns and a canary's restart)
 
-        shop.parts.run(CANCEL);
+        shop.parts.run(END);
+        shop.parts.start(PipelineStage.ENGINE);
+        shop.publish(REMOVED, 6);
+        shop.publish(KEPT, 7);
 
-        shop.awaitHandled(2, 4);
+        shop.awaitHandled(2, 4, 7);
         shop.awaitWaiting(0);
-        assertThat(shop.parts.run(CANCEL)).contains("no pending row has that name");
-        assertThat(shop.parts.run(EndedPatternTest::withBilling, "status -o json", 0))
-                .doesNotContain("has no handler");
-        assertThat(shop.parts.run(EndedPatternTest::withBilling, "verify --since 1h", 0))
-                .contains("Clean");
-        // The alert follows the pause, which is deleted once it is a minute old and has no rows.
-        shop.stack.execute("UPDATE tailrace.pause SET since = since - interval '1 minute'");
-        await().atMost(TIMEOUT).until(() -> shop.app.queryLong("SELECT count(*) FROM tailrace.pause") == 0);
+        assertThat(shop.parts.run("status -o json")).doesNotContain("has no handler");
+        assertThat(shop.parts.run("verify --since 1h")).contains("Clean");
+        assertThat(shop.app.queryLong("SELECT count(*) FROM tailrace.delivery WHERE status = 'CANCELLED'"))
+                .as("each event of the pattern's time is accounted for")
+                .isEqualTo(3L * KEYS);
     }
 
     @Test
@@ -70,9 +74,5 @@ class EndedPatternTest {
         shop.deploy(KEPT, REMOVED);
 
         shop.awaitHandled(1, 2, 3, 4);
-    }
-
-    private static PipelineSettings withBilling(PipelineSettings settings) {
-        return settings.subscription("billing", KEPT);
     }
 }
