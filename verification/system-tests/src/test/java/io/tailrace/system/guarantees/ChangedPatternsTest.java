@@ -106,10 +106,10 @@ class ChangedPatternsTest {
             shop.publish("stock.moved", 4);
             shop.awaitHandled(1, 2, 3, 4);
 
-            assertThat(shop.parts.runFailing("subscriptions forget billing --pattern stock.*"))
+            assertThat(shop.parts.run("subscriptions forget billing --pattern stock.*", 3))
                     .contains("still has the pattern stock.*");
             wide.close();
-            assertThat(shop.parts.runFailing("subscriptions forget billing --pattern stock.moved"))
+            assertThat(shop.parts.run("subscriptions forget billing --pattern stock.moved", 3))
                     .contains("tailrace subscriptions forget billing --pattern 'stock.*'");
             shop.parts.run("subscriptions forget billing --pattern stock.*");
             shop.publish("stock.moved", 0);

@@ -53,9 +53,9 @@ class MovedHandlerTest {
         shop.publish(PAID, 2);
         releases.awaitAdvice(MOVE);
         shop.awaitWaiting(1);
-        assertThat(shop.parts.runFailing("subscriptions forget billing --pattern " + PAID))
+        assertThat(shop.parts.run("subscriptions forget billing --pattern " + PAID, 3))
                 .contains(MOVE);
-        assertThat(shop.parts.runFailing(MOVE)).contains("stop its executors first");
+        assertThat(shop.parts.run(MOVE, 3)).contains("stop its executors first");
         releases.stopAll();
         shop.publish(PAID, 3);
         shop.awaitRouted(shop.parts.topics().subscriptionStream(), 3);
