@@ -270,7 +270,7 @@ public final class ExecutorPart implements Part {
                 new SubscriptionSource(release, subscription, channel, () -> workers.startedConsumer() != null, clock);
         channel.open(
                 source,
-                new ChannelHandlers(subscription.name(), handlers, webhook, subscription::events),
+                new ChannelHandlers(subscription.name(), handlers, webhook, source::runnablePatterns),
                 new PeerDiscovery(config, subscription, handlers),
                 pool.openChannel(subscription.name()),
                 clock);
