@@ -1,6 +1,8 @@
 package io.tailrace.system.guarantees;
 
+import static io.tailrace.system.guarantees.SubscribedShop.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.tailrace.system.fixture.PipelineStage;
 import io.tailrace.testkit.RealParts;
@@ -43,17 +45,10 @@ class EndedPatternTest {
 
     @Test
     void oneCallGivesThemUp() throws Exception {
-<<<<<<< HEAD
-        assertThat(shop.parts.run(EndedPatternTest::withBilling, "status -o json", 0))
-                .contains("has no handler");
-        assertThat(shop.parts.run("commands cancel --name " + REMOVED, 2)).contains("together with --channel");
-        assertThat(shop.parts.run(CANCEL + " --dry-run").lines().filter(line -> line.contains("would-be-ok")))
-                .hasSize(2 * KEYS);
-=======
+        assertThat(shop.parts.run("status -o json")).contains("has no handler");
         assertThat(shop.parts.run(END + " --dry-run -o json")).containsPattern("\"deliveries\" ?: ?" + 2 * KEYS);
         shop.parts.stop(PipelineStage.ENGINE);
         shop.publish(REMOVED, 5);
->>>>>>> 1236b4f98 (Test moved handlers, ended patterns and a canary's restart)
 
         shop.parts.run(END);
         shop.parts.start(PipelineStage.ENGINE);
@@ -67,6 +62,27 @@ class EndedPatternTest {
         assertThat(shop.app.queryLong("SELECT count(*) FROM tailrace.delivery WHERE status = 'CANCELLED'"))
                 .as("each event of the pattern's time is accounted for")
                 .isEqualTo(3L * KEYS);
+    }
+
+    @Test
+    void cancellingThemLeavesThePatternOpen() throws Exception {
+        String cancel = "commands cancel --channel billing --name " + REMOVED;
+        assertThat(shop.parts.run("commands cancel --name " + REMOVED, 2)).contains("together with --channel");
+        assertThat(shop.parts.run(cancel + " --dry-run").lines().filter(line -> line.contains("would-be-ok")))
+                .hasSize(2 * KEYS);
+
+        shop.parts.run(cancel);
+
+        shop.awaitHandled(2, 4);
+        shop.awaitWaiting(0);
+        assertThat(shop.parts.run(cancel)).contains("no pending row has that name");
+        assertThat(shop.parts.run("status -o json")).doesNotContain("has no handler");
+        assertThat(shop.parts.run("verify --since 1h")).contains("Clean");
+        // The alert follows the pause, which is deleted once it is a minute old and has no rows.
+        shop.stack.execute("UPDATE tailrace.pause SET since = since - interval '1 minute'");
+        await().atMost(TIMEOUT).until(() -> shop.app.queryLong("SELECT count(*) FROM tailrace.pause") == 0);
+        shop.publish(REMOVED, 5);
+        shop.awaitWaiting(1);
     }
 
     @Test
