@@ -4,11 +4,14 @@ import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.kafka.client.ClientSettings;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -128,9 +131,13 @@ public final class KeyPartitions {
     /** Returns the cluster metadata without the partitions that were added to Tailrace's own topics. */
     public static Cluster withoutAddedPartitions(Cluster cluster, Map<String, ?> settings) {
         KeyPartitions partitions = new KeyPartitions(config(settings));
+        return only(cluster, each -> partitions.isUsed(new TopicPartition(each.topic(), each.partition())));
+    }
+
+    private static Cluster only(Cluster cluster, Predicate<PartitionInfo> isKept) {
         List<PartitionInfo> used = cluster.topics().stream()
                 .flatMap(topic -> cluster.partitionsForTopic(topic).stream())
-                .filter(each -> partitions.isUsed(new TopicPartition(each.topic(), each.partition())))
+                .filter(isKept)
                 .toList();
         return new Cluster(
                 cluster.clusterResource().clusterId(),
@@ -177,9 +184,26 @@ public final class KeyPartitions {
             settings = configs;
         }
 
+        /**
+         * Spreads a subscription's redelivery topic by itself, because events are forwarded through it. It has fewer
+         * partitions than the stream, so the oldest member would otherwise keep them all.
+         */
         @Override
         public GroupAssignment assign(Cluster cluster, GroupSubscription members) {
-            return super.assign(withoutAddedPartitions(cluster, settings), members);
+            Cluster used = withoutAddedPartitions(cluster, settings);
+            String ofCommands = config(settings).topicNames().redelivery(Topics.COMMANDS);
+            Predicate<PartitionInfo> isApart =
+                    each -> each.topic().endsWith(".redelivery") && !each.topic().equals(ofCommands);
+            Map<String, List<TopicPartition>> merged = new HashMap<>();
+            for (Predicate<PartitionInfo> part : List.of(isApart, isApart.negate())) {
+                super.assign(only(used, part), members)
+                        .groupAssignment()
+                        .forEach((member, share) -> merged.computeIfAbsent(member, _ -> new ArrayList<>())
+                                .addAll(share.partitions()));
+            }
+            Map<String, Assignment> assignments = new HashMap<>();
+            merged.forEach((member, partitions) -> assignments.put(member, new Assignment(partitions)));
+            return new GroupAssignment(assignments);
         }
     }
 
