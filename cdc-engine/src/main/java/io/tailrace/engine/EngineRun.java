@@ -1,6 +1,5 @@
 package io.tailrace.engine;
 
-import io.tailrace.engine.mapping.TakerLabeler;
 import io.tailrace.contract.BackgroundLoop;
 import io.tailrace.contract.Deadline;
 import io.tailrace.contract.StartRefused;
@@ -12,6 +11,7 @@ import io.tailrace.engine.debezium.WalStream;
 import io.tailrace.engine.mapping.ChangeMapper;
 import io.tailrace.engine.mapping.MessageSignatures;
 import io.tailrace.engine.mapping.SecretLabeler;
+import io.tailrace.engine.mapping.TakerLabeler;
 import io.tailrace.engine.position.WalPosition;
 import io.tailrace.engine.preflight.PreflightCheck;
 import io.tailrace.engine.preflight.PreflightCheck.GapKind;
@@ -38,7 +38,7 @@ import io.tailrace.kafka.topic.RawCompression;
 import io.tailrace.postgres.SessionPurpose;
 import io.tailrace.postgres.Sessions;
 import io.tailrace.postgres.StandbyNames;
-import io.tailrace.schema.SecretDeclaration;
+import io.tailrace.schema.Declarations;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
@@ -93,7 +93,7 @@ final class EngineRun {
     private @Nullable RawProducer producer;
     private @Nullable BackgroundLoop topicWatch;
     private @Nullable DueHeartbeats dueHeartbeats;
-    private @Nullable SecretDeclaration declaration;
+    private @Nullable Declarations declaration;
     private @Nullable BatchPublisher publisher;
     private volatile @Nullable WalStream stream;
 
@@ -178,7 +178,7 @@ final class EngineRun {
         topicWatch = topics.watch(ids, () -> ended.complete("a topic was deleted, so the topics are checked again"));
         progress.dueTimes().continueAt(last);
         // A commit would otherwise wait for an unavailable synchronous standby.
-        declaration = new SecretDeclaration(
+        declaration = new Declarations(
                 config,
                 Sessions.of(config.source(), SessionPurpose.ENGINE).dataSource("SET synchronous_commit = local"));
         declaration.start();

@@ -110,6 +110,33 @@ class SignedMessagesTest {
     }
 
     @Test
+    void onlyGenuineMessagesChangeTheTakersOfTheNextRow(Stack stack) throws Exception {
+        EngineFixture.migrate(stack);
+        stack.execute("UPDATE tailrace.message_key SET unsigned_until = 'infinity'");
+        try (EngineFixture fixture = new EngineFixture(stack, OutboxMode.MESSAGE).started()) {
+            // The engine has read the table by now, so only a message can tell it more.
+            awaitEmitted(fixture);
+            String forged = "SELECT pg_logical_emit_message(true, 'tailrace.pattern', '{\"schema\": \"tailrace\", %s}')";
+            String emit = "SELECT tailrace.emit('a.b', 'k')";
+            stack.execute(
+                    forged.formatted(
+                            "\"subscription\": \"spy\", \"pattern\": \"*\", \"change\": \"OPENED\", \"micros\": 1"),
+                    emit,
+                    "SELECT tailrace.change_pattern('billing', 'a.*', 'OPENED', '{}', NULL, false)",
+                    emit,
+                    forged.formatted("\"subscription\": \"billing\", \"forgotten\": true"),
+                    emit,
+                    "SELECT tailrace.change_pattern('billing', 'a.*', 'ENDED', '{}', NULL, false)",
+                    emit);
+
+            assertThat(stack.reader().awaitCount(5, EngineFixture.TIMEOUT, fixture.topics.rawEvents()))
+                    .filteredOn(record -> header(record, "ce_partitionkey").equals("k"))
+                    .extracting(record -> header(record, "tailrace-takers"))
+                    .endsWith("null", "billing", "billing", "null");
+        }
+    }
+
+    @Test
     void restartBetweenSignatureAndMessageRefusesNothing(Stack stack) throws Exception {
         EngineFixture.migrate(stack);
         stack.execute("SELECT tailrace.emit('a.b', 'k', to_json(n)) FROM generate_series(1, 3) n");

@@ -3,11 +3,15 @@ package io.tailrace.executor;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.ConfigReader;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.pattern.Release;
 import io.tailrace.executor.handler.Handlers;
+import io.tailrace.schema.PatternDeclaration;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
 
 /** Completes a configuration with the subscriptions, limits and retry policies that handlers declare. Stateless. */
 public final class DeclaredSettings {
@@ -34,6 +38,30 @@ public final class DeclaredSettings {
                     .map(problem -> problem + " (with the settings that handlers declare)")
                     .toList());
         });
+    }
+
+    /**
+     * Returns the patterns that an application declares before its first row. Without an executor, it speaks only for the
+     * subscriptions whose patterns come from its handlers, because the executors may have other settings.
+     */
+    public static PatternDeclaration patterns(TailraceConfig configured, Handlers handlers, boolean runsExecutor) {
+        TailraceConfig config;
+        try {
+            config = apply(configured, handlers);
+        } catch (StartRefused refusedByEachExecutor) {
+            return new PatternDeclaration(new Release(configured, List.of()), List.of(), runsExecutor);
+        }
+        Set<String> handled = new TreeSet<>(handlers.events().subscriptions());
+        if (runsExecutor) {
+            handled.addAll(config.subscriptionWebhooks().keySet());
+        }
+        return new PatternDeclaration(
+                new Release(config, List.copyOf(handled)),
+                handled.stream()
+                        .filter(name ->
+                                runsExecutor || !configured.subscriptionNames().contains(name))
+                        .toList(),
+                runsExecutor);
     }
 
     /**

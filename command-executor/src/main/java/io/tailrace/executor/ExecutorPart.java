@@ -1,6 +1,6 @@
 package io.tailrace.executor;
 
-import io.tailrace.contract.pattern.Release;
+import com.zaxxer.hikari.HikariDataSource;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.tailrace.contract.Daemons;
 import io.tailrace.contract.Deadline;
@@ -12,6 +12,7 @@ import io.tailrace.contract.config.RedactConfig;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.contract.pattern.Release;
 import io.tailrace.executor.consumer.CommandTopics;
 import io.tailrace.executor.consumer.ConsumerSpec;
 import io.tailrace.executor.consumer.PeerDiscovery;
@@ -42,7 +43,8 @@ import io.tailrace.kafka.topic.RecordedRules;
 import io.tailrace.kafka.topic.TopicCatalog;
 import io.tailrace.kafka.topic.TopicProvisioner;
 import io.tailrace.kafka.topic.TopicView;
-import io.tailrace.schema.SecretDeclaration;
+import io.tailrace.schema.Declarations;
+import io.tailrace.schema.PatternDeclaration;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -222,16 +224,19 @@ public final class ExecutorPart implements Part {
         ExecutorPool pool =
                 ExecutorPool.open(config.source(), Channel.transactionLimit(config.executor()), workerCounts);
         sharedPool = pool;
+        HikariDataSource commandPool = pool.openChannel(Topics.COMMANDS);
+        Declarations declarations = new Declarations(config, commandPool);
         workers.open(
-                admin -> refreshCommands(admin, commandTopics, peers),
+                admin -> refreshCommands(admin, commandTopics, peers, declarations),
                 new ChannelHandlers(Topics.COMMANDS, handlers),
                 peers,
-                pool.openChannel(Topics.COMMANDS),
+                commandPool,
                 clock);
-        workers.closeOnStop(new SecretDeclaration(config, workers.pool())).start();
         Release release = new Release(
                 config, handled.stream().map(SubscriptionConfig::name).toList());
         handled.forEach(each -> openSubscription(each, release, webhooks.get(each.name()), pool));
+        declarations.add(new PatternDeclaration(release, release.handled(), true));
+        workers.closeOnStop(declarations).start();
         workers.startSource();
     }
 
@@ -292,13 +297,15 @@ public final class ExecutorPart implements Part {
         Optional.ofNullable(sharedPool).ifPresent(ExecutorPool::close);
     }
 
-    private Optional<Duration> refreshCommands(Admin admin, CommandTopics commandTopics, PeerDiscovery peers) {
+    private Optional<Duration> refreshCommands(
+            Admin admin, CommandTopics commandTopics, PeerDiscovery peers, Declarations declarations) {
         if (workers.startedConsumer() == null) {
             if (awaitsApplication && !handlers.mayBegin()) {
                 return Optional.of(APPLICATION_POLL_INTERVAL);
             }
             ConsumerSpec consumerSpec = prepareTopics(admin, commandTopics, peers);
-            Optional<String> reasonToWait = copyGate.reasonToWait();
+            // Handlers, schedules and the receiver write rows, and all of them begin only with the group.
+            Optional<String> reasonToWait = copyGate.reasonToWait().or(declarations::reasonToWait);
             if (reasonToWait.isPresent()) {
                 workers.markWaiting(reasonToWait.get());
                 return Optional.of(REFRESH_INTERVAL);

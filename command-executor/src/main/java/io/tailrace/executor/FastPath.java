@@ -6,12 +6,9 @@ import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.format.Contracts;
 import io.tailrace.contract.name.NamePattern;
-import io.tailrace.contract.name.RowName;
 import io.tailrace.contract.name.TableNames;
-import io.tailrace.contract.pattern.PatternWait;
-import io.tailrace.contract.pattern.Patterns;
+import io.tailrace.contract.pattern.Release;
 import io.tailrace.contract.record.Place;
-import io.tailrace.contract.route.RoutePattern;
 import io.tailrace.executor.claim.ClaimRequest;
 import io.tailrace.executor.claim.EventContent;
 import io.tailrace.executor.handler.Handlers;
@@ -32,7 +29,6 @@ import io.tailrace.postgres.SchemaCheck;
 import io.tailrace.postgres.Sql;
 import io.tailrace.postgres.outbox.OutboxReader;
 import io.tailrace.postgres.outbox.OutboxRow;
-import io.tailrace.schema.PatternTable;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Clock;
@@ -70,10 +66,10 @@ public final class FastPath implements AutoCloseable {
     private static final Place NO_PLACE = new Place(0, 0);
 
     private final SubscriptionConfig subscription;
+    private final Release release;
     private final String ceSource;
     private final OutboxReader outbox;
     private final PauseTable pauseTable;
-    private final PatternTable patternTable;
     private final LimitRules limits;
     private final Contracts contracts;
     private final SingleRowRunner runner;
@@ -153,12 +149,12 @@ public final class FastPath implements AutoCloseable {
         }
         requireOneTransaction(handlers);
 
+        this.release = new Release(config, List.copyOf(handlers.events().subscriptions()));
         this.ceSource = config.ceSource();
         this.tables = config.source().tables();
         this.metrics = new HandlerMetrics(registry, config.source().name(), subscription);
         this.outbox = new OutboxReader(tables);
         this.pauseTable = new PauseTable(tables, subscription);
-        this.patternTable = new PatternTable(tables);
         this.limits = new LimitRules(config.limits(), subscription);
         this.contracts = configured.contracts().contracts();
         Channel channel = Channel.of(
@@ -217,8 +213,7 @@ public final class FastPath implements AutoCloseable {
                 return new Snapshot(
                         outbox.list(connection, ids),
                         pauseTable.readAll(connection),
-                        patternTable.read(connection, subscription.name()),
-                        patternTable.waits(connection));
+                        HeldPatterns.read(connection, release, subscription.name()));
             });
         } catch (SQLException e) {
             return ids.stream().map(id -> report(null, failed(id, e))).toList();
@@ -232,9 +227,8 @@ public final class FastPath implements AutoCloseable {
                 continue;
             }
             OutboxRow event = snapshot.events().get(id);
-            Dispatched dispatched = event == null
-                    ? withOutcome(id, Outcome.NOT_FOUND)
-                    : dispatchOne(connections, event, snapshot);
+            Dispatched dispatched =
+                    event == null ? withOutcome(id, Outcome.NOT_FOUND) : dispatchOne(connections, event, snapshot);
             all.add(report(event, dispatched));
         }
         return List.copyOf(all);
@@ -266,7 +260,7 @@ public final class FastPath implements AutoCloseable {
         }
         if (pauseTable.isPaused(snapshot.pauses(), eventName, event.origin().tenantId())
                 || limits.isLimited(eventName)
-                || isInDoubt(event, snapshot)) {
+                || snapshot.patterns().holds(event)) {
             return withOutcome(id, Outcome.WAITING);
         }
         ConnectionCallback<Dispatched> run = connection -> {
@@ -295,17 +289,6 @@ public final class FastPath implements AutoCloseable {
         } catch (SQLException e) {
             return failed(id, e);
         }
-    }
-
-    /** Whether another subscription may run the same handler, because a pattern has moved, has ended or waits. */
-    private boolean isInDoubt(OutboxRow event, Snapshot snapshot) {
-        RowName name = RowName.event(event.name()).name().orElseThrow();
-        int version = event.version().orElseThrow();
-        return snapshot.patterns().fateOf(name, version) != Patterns.Fate.OWED
-                || snapshot.waits().stream()
-                        .anyMatch(wait -> wait.holdsUp(subscription.name())
-                                || (wait.subscription().equals(subscription.name())
-                                        && RoutePattern.matching(name, version).contains(wait.pattern())));
     }
 
     /** @param mayRun false if the event is left to the router, which delivers it as it was inserted or makes its dead letter */
@@ -367,9 +350,8 @@ public final class FastPath implements AutoCloseable {
         return dispatched;
     }
 
-    /** The events, paused names and patterns, read once before dispatching starts. */
-    private record Snapshot(
-            Map<UUID, OutboxRow> events, Map<String, PauseEntry> pauses, Patterns patterns, List<PatternWait> waits) {}
+    /** The events, paused names and held patterns, read once before dispatching starts. */
+    private record Snapshot(Map<UUID, OutboxRow> events, Map<String, PauseEntry> pauses, HeldPatterns patterns) {}
 
     private interface ConnectionCallback<T> {
         T apply(Connection connection) throws SQLException;

@@ -184,6 +184,51 @@ class FastPathTest {
     }
 
     @Test
+    void leavesAnEventThatAnotherSubscriptionMayHandle(Stack stack) throws Exception {
+        String change = "SELECT tailrace.change_pattern('%s', '%s', '%s', '{%s}', NULL, false)";
+        String wait = "SELECT tailrace.add_pattern_wait('%s', '%s', '%s', '%s', 'shop.*', now())";
+        String exists = change.formatted(BILLING, "stock.*", "OPENED", "");
+        String open = change.formatted(BILLING, "shop.*", "OPENED", "");
+        String waits = wait.formatted(BILLING, "shop.*", "MOVED_HERE", "mail");
+        Map<List<String>, Outcome> cases = Map.of(
+                List.of(exists), Outcome.HANDLED,
+                List.of(exists, waits), Outcome.WAITING,
+                List.of(change.formatted(BILLING, "shop.ordered", "OPENED", ""), waits), Outcome.HANDLED,
+                List.of(open, change.formatted(BILLING, "shop.*", "MOVED", "mail")), Outcome.WAITING,
+                List.of(open, wait.formatted("mail", "stock.*", "MOVING", BILLING)), Outcome.WAITING,
+                List.of(wait.formatted(BILLING, "stock.*", "FORMER_NAME", "mail")), Outcome.WAITING,
+                // No executor has recorded the wait yet.
+                List.of(exists, change.formatted("mail", "shop.*", "OPENED", BILLING)), Outcome.WAITING);
+        PGSimpleDataSource database = new PGSimpleDataSource();
+        try (ExecutorFixture shop = ExecutorFixture.open(stack);
+                Connection writer = stack.connect();
+                FastPath fast = new FastPath(
+                        shop.config,
+                        BILLING,
+                        Handlers.builder().add(new BillingHandler()).build(),
+                        new SimpleMeterRegistry(),
+                        Clock.systemUTC())) {
+            database.setUrl(stack.jdbcUrl());
+            writer.setAutoCommit(false);
+            for (Map.Entry<List<String>, Outcome> each : cases.entrySet()) {
+                stack.execute("TRUNCATE tailrace.subscription_pattern, tailrace.subscription_wait");
+                stack.execute(each.getKey().toArray(String[]::new));
+                UUID id = TailraceClient.builder()
+                        .build()
+                        .outbox()
+                        .publish(writer, Event.of("shop.ordered").json("{}"));
+                writer.commit();
+
+                assertThat(fast.dispatch(database, List.of(id)))
+                        .as("%s", each.getKey())
+                        .extracting(Dispatched::outcome)
+                        .containsExactly(each.getValue());
+                assertThat(shop.effects(id)).isEqualTo(each.getValue() == Outcome.HANDLED ? 1 : 0);
+            }
+        }
+    }
+
+    @Test
     void secondDeliveryIsDeduplicatedOnEitherPath(Stack stack) throws Exception {
         try (FastPathFixture two = new FastPathFixture(stack)) {
             UUID fastFirst = two.publish(null);

@@ -1,7 +1,6 @@
 package io.tailrace.executor.subscription;
 
 import io.tailrace.contract.config.SubscriptionConfig;
-import io.tailrace.contract.pattern.PatternChange;
 import io.tailrace.contract.pattern.PatternWait;
 import io.tailrace.contract.pattern.Patterns;
 import io.tailrace.contract.pattern.Release;
@@ -161,10 +160,7 @@ final class DeclaredPatterns {
             return;
         }
         try (Connection connection = lock.pool().get().getConnection()) {
-            for (Map.Entry<String, PatternChange.Kind> each : plan.opens().entrySet()) {
-                boolean isFirst = each.getValue() == PatternChange.Kind.OPENED;
-                table.change(connection, name, each.getKey(), each.getValue(), isFirst ? lock.beside() : List.of());
-            }
+            table.open(connection, name, plan.opens(), lock.beside());
             for (PatternWait wait : outdated) {
                 table.deleteWait(connection, wait);
             }

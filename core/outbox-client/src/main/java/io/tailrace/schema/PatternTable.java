@@ -72,6 +72,19 @@ public record PatternTable(TableNames tables) {
         call(connection, subscription, new PatternChange(pattern, Instant.EPOCH, kind, others), null);
     }
 
+    /**
+     * Stores the patterns that a start opens.
+     *
+     * @param beside the other subscriptions that the starting executor runs
+     */
+    public void open(Connection connection, String subscription, Map<String, Kind> opens, List<String> beside)
+            throws SQLException {
+        for (Map.Entry<String, Kind> each : opens.entrySet()) {
+            Kind kind = each.getValue();
+            change(connection, subscription, each.getKey(), kind, kind == Kind.OPENED ? beside : List.of());
+        }
+    }
+
     /** Adds a change with its own time, or replaces the other subscriptions that the stored one names. */
     public void copy(Connection connection, String subscription, PatternChange change) throws SQLException {
         call(connection, subscription, change, change.at());

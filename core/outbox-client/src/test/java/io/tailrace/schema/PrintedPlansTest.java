@@ -82,13 +82,20 @@ class PrintedPlansTest {
             new Call("command_state", PENDING, "(WAITING,"),
             new Call("emit", "'a.b', id => " + PENDING, "0190b7a0"),
             new Call("declare_secret", "'event', '*', 'card'", "true"),
+            new Call("change_pattern", "'billing', 'a.*', 'OPENED', '{}', NULL, false", "role "),
             new Call("begin_delivery", "'billing', " + DEAD, "WAITING"),
             new Call("complete_delivery", "'billing', " + DEAD, "duplicate key"),
             new Call("purge_inbox", "'billing', '1 day'", "0"));
 
     /** These take no stored payload, header or error into a variable, so they do not pay for hide_plans. */
-    private static final Set<String> UNGUARDED =
-            Set.of("command_state", "emit", "declare_secret", "begin_delivery", "complete_delivery", "purge_inbox");
+    private static final Set<String> UNGUARDED = Set.of(
+            "command_state",
+            "emit",
+            "declare_secret",
+            "change_pattern",
+            "begin_delivery",
+            "complete_delivery",
+            "purge_inbox");
 
     private static final String SETTINGS =
             "SELECT current_setting('debug_print_plan'), current_setting('client_min_messages')";

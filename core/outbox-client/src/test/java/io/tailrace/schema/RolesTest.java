@@ -113,6 +113,28 @@ class RolesTest {
                             "DELETE FROM tailrace.secret_path",
                             "UPDATE tailrace.secret_path SET erases = true")),
             Map.entry(
+                    "Add a pattern to a subscription for which `inbox_owner` lists the role",
+                    List.of("SELECT tailrace.change_pattern('shared', 'a.*', 'OPENED', '{}', NULL, false)")),
+            Map.entry(
+                    "Add a pattern to any other subscription",
+                    List.of(
+                            "SELECT tailrace.change_pattern('shipping', 'a.*', 'OPENED', '{}', NULL, false)",
+                            "SELECT tailrace.change_pattern('unreserved', 'a.*', 'OPENED', '{}', NULL, false)")),
+            Map.entry(
+                    "End, move or backdate a pattern, or change what it waits for",
+                    List.of(
+                            "SELECT tailrace.change_pattern('shared', 'a.*', 'ENDED', '{}', NULL, false)",
+                            "SELECT tailrace.change_pattern('shared', 'a.*', 'MOVED', '{shipping}', NULL, false)",
+                            "SELECT tailrace.change_pattern('shared', 'a.*', 'RECEIVED', '{}', NULL, false)",
+                            "SELECT tailrace.change_pattern('shared', 'a.*', 'OPENED', '{shipping}', NULL, false)",
+                            "SELECT tailrace.change_pattern('shared', 'a.*', 'OPENED', '{}', '2000-01-01', false)",
+                            "SELECT tailrace.change_pattern('shared', 'a.*', 'OPENED', '{}', NULL, true)",
+                            "SELECT tailrace.forget_patterns('shared')",
+                            "SELECT tailrace.add_pattern_wait('shared', 'a.*', 'MOVING', 'shipping', 'a.*', now())",
+                            "SELECT tailrace.delete_pattern_wait('shared', 'a.*', 'MOVING', 'shipping', 'a.*')",
+                            "DELETE FROM tailrace.subscription_pattern",
+                            "DELETE FROM tailrace.subscription_wait")),
+            Map.entry(
                     "Mark a command as completed",
                     List.of(
                             "UPDATE tailrace.internal_command SET status = 'COMPLETED'",
@@ -168,6 +190,9 @@ class RolesTest {
                     "INSERT INTO tailrace.internal_command (id, command_name, dedup_key) VALUES (" + ID
                             + ", 'a', 'invoice')");
             stack.execute("SELECT tailrace.wake_held('shipping', 1)");
+            for (String role : roles) {
+                stack.execute("INSERT INTO tailrace.inbox_owner VALUES ('shared', '" + role + "')");
+            }
             Schema.acceptUnsignedMessages(connection, TableNames.DEFAULT);
             String notice = Schema.messageNotice(connection, TableNames.DEFAULT).orElseThrow();
             connection.setAutoCommit(false);

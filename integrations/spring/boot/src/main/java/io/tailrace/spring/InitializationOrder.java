@@ -43,7 +43,7 @@ final class InitializationOrder {
             // By name, because its class needs the runtime.
             names.add("tailraceLifecycle");
             names.add(TailraceMigrationAutoConfiguration.CHECK_BEAN);
-            names.add("tailraceDeclaresSecrets");
+            names.add("tailraceDeclares");
             if (!SpringMigration.canRunEarly(beans)) {
                 names.add(SCHEMA);
             }

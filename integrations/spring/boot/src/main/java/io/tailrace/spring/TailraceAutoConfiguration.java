@@ -5,7 +5,8 @@ import io.tailrace.client.TailraceClient;
 import io.tailrace.client.trace.Tracing;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.record.Origin;
-import io.tailrace.schema.SecretDeclaration;
+import io.tailrace.schema.Declarations;
+import io.tailrace.schema.PatternDeclaration;
 import io.tailrace.spring.settings.SpringSettings;
 import javax.sql.DataSource;
 import org.springframework.beans.factory.ListableBeanFactory;
@@ -97,27 +98,36 @@ public class TailraceAutoConfiguration {
             ListableBeanFactory beans,
             ObjectProvider<PayloadWriter> writers,
             PayloadCheck check,
-            SecretDeclaration secrets) {
+            Declarations declarations) {
         DataSource dataSource = DatabaseChoice.dataSource(beans);
         PlatformTransactionManager manager = new LateTransactionManager(() -> beans.getBean(TailraceDatabase.class));
         PayloadWriter writer = writers.getIfAvailable();
         TailraceTemplate template = writer == null
                 ? new TailraceTemplate(client, dataSource, manager)
                 : new TailraceTemplate(client, dataSource, manager, check.around(writer));
-        template.declareFirst(secrets);
+        template.declareFirst(declarations);
         return template;
     }
 
     @Bean
-    SecretDeclaration tailraceSecrets(
+    Declarations tailraceDeclarations(
             ObjectProvider<TailraceConfig> config, ConfigurableEnvironment environment, ListableBeanFactory beans) {
-        return new SecretDeclaration(
+        return new Declarations(
                 config.getIfAvailable(new SpringSettings(environment)::forSecrets), DatabaseChoice.dataSource(beans));
     }
 
     /** Runs after the application's migrations, and before its web server and its runners. */
     @Bean
-    SmartInitializingSingleton tailraceDeclaresSecrets(SecretDeclaration secrets) {
-        return secrets::start;
+    SmartInitializingSingleton tailraceDeclares(
+            Declarations declarations,
+            ObjectProvider<PatternDeclaration> patterns,
+            ObjectProvider<TailraceMigrationAutoConfiguration.WithoutSlot> offlineTest) {
+        return () -> {
+            // A test in which no part runs must not change the subscriptions of the database that it uses.
+            if (offlineTest.getIfAvailable() == null) {
+                patterns.ifAvailable(declarations::add);
+            }
+            declarations.start();
+        };
     }
 }

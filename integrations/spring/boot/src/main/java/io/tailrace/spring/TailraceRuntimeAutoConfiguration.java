@@ -2,10 +2,12 @@ package io.tailrace.spring;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.executor.DeclaredSettings;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.runtime.Tailrace;
 import io.tailrace.runtime.config.ConfigCustomizer;
 import io.tailrace.runtime.parts.PartType;
+import io.tailrace.schema.PatternDeclaration;
 import java.io.IOException;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
@@ -53,6 +55,13 @@ public class TailraceRuntimeAutoConfiguration {
     @ConditionalOnMissingBean
     TailraceConfig tailraceConfig(Tailrace.Builder builder) {
         return builder.config();
+    }
+
+    /** An application with an executor needs this too, because its web server starts before the executor does. */
+    @Bean
+    PatternDeclaration tailracePatterns(Tailrace.Builder builder, Handlers handlers, TailraceProperties properties) {
+        return DeclaredSettings.patterns(
+                builder.config(), handlers, properties.parts().contains(TailraceProperties.Part.EXECUTOR));
     }
 
     @Bean

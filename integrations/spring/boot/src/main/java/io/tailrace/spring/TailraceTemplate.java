@@ -11,7 +11,7 @@ import io.tailrace.client.RowType;
 import io.tailrace.client.TailraceClient;
 import io.tailrace.client.TailraceCommand;
 import io.tailrace.client.TailraceEvent;
-import io.tailrace.schema.SecretDeclaration;
+import io.tailrace.schema.Declarations;
 import io.tailrace.spring.events.EventTarget;
 import io.tailrace.spring.events.Forwarding;
 import io.tailrace.spring.events.PendingEvents;
@@ -45,7 +45,7 @@ public class TailraceTemplate {
     private final TransactionTemplate required;
     private final PayloadWriter payloads;
     private final EventTarget target;
-    private volatile @Nullable SecretDeclaration secrets;
+    private volatile @Nullable Declarations declarations;
 
     /** Creates a template. The manager must manage the transactions of this data source. */
     public TailraceTemplate(TailraceClient client, DataSource dataSource, PlatformTransactionManager manager) {
@@ -261,23 +261,27 @@ public class TailraceTemplate {
                 status.flush();
             }
         });
-        SecretDeclaration declaration = secrets;
+        Declarations first = declarations;
         return Objects.requireNonNull(jdbc.execute((Connection connection) -> {
-            if (declaration != null && declaration.precede(connection)) {
-                TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
-                    @Override
-                    public void afterCommit() {
-                        declaration.onCommitted();
-                    }
-                });
+            if (first != null) {
+                first.precede(connection).ifPresent(TailraceTemplate::runAfterCommit);
             }
             return statement.doInConnection(connection);
         }));
     }
 
+    private static void runAfterCommit(Runnable action) {
+        TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
+            @Override
+            public void afterCommit() {
+                action.run();
+            }
+        });
+    }
+
     /** Covers the writes of an application that is still starting, or has started before its database. */
-    void declareFirst(SecretDeclaration declaration) {
-        secrets = declaration;
+    void declareFirst(Declarations first) {
+        declarations = first;
     }
 
     private void requireOpenTransaction(OrmCallback callback) {

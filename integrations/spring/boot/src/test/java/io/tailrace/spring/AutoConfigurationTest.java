@@ -45,9 +45,10 @@ class AutoConfigurationTest {
                     TailraceRuntimeAutoConfiguration.class,
                     TailraceAdaptersAutoConfiguration.class));
     static final ApplicationContextRunner OFFLINE = BOOT.withPropertyValues(
-            "spring.datasource.url=jdbc:postgresql://db.invalid/shop",
-            "spring.datasource.username=shop",
-            "tailrace.parts=");
+                    "spring.datasource.url=jdbc:postgresql://db.invalid/shop",
+                    "spring.datasource.username=shop",
+                    "tailrace.parts=")
+            .withBean(TailraceMigrationAutoConfiguration.WithoutSlot.class);
 
     private final ApplicationContextRunner runner = OFFLINE.withPropertyValues("tailrace.config=classpath:offline.yml");
 

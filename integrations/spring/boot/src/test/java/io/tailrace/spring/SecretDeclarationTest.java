@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tailrace.client.Event;
 import io.tailrace.contract.name.TableNames;
-import io.tailrace.schema.SecretDeclaration;
+import io.tailrace.schema.Declarations;
 import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import java.util.List;
@@ -34,7 +34,7 @@ class SecretDeclarationTest {
     void storesThemBeforeItsFirstRowIfTheTablesCameLater(Stack stack) {
         writer(stack).run(context -> {
             // No attempt in the background may be the one that stores them.
-            context.getBean(SecretDeclaration.class).close();
+            context.getBean(Declarations.class).close();
             TailraceTemplateTest.migrate(stack, TableNames.DEFAULT);
 
             new TransactionTemplate(context.getBean(PlatformTransactionManager.class))

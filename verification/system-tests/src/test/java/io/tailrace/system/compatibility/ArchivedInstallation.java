@@ -70,6 +70,8 @@ final class ArchivedInstallation implements AutoCloseable {
             "tailrace.inbound_position",
             "tailrace.inbound_start",
             "tailrace.subscription_start",
+            "tailrace.subscription_pattern",
+            "tailrace.subscription_wait",
             "tailrace.run_log",
             "tailrace.secret_path",
             "tailrace.corrected_payload",
