@@ -36,8 +36,8 @@ final class LostHistory {
 
     /**
      * Records the versions up to the first whose tables are missing. That finds the dump's release, because the first
-     * version of each release adds a table. Version 23 does not, but version 25 repeats its work. Versions 25 and 26
-     * can be applied twice. The migration then applies the rest, and compares the result.
+     * version of each release adds a table. Version 23 does not, but version 25 repeats its work. Version 26 does not
+     * either, so it counts as missing if version 27 is. The migration then applies the rest, and compares the result.
      */
     static void restore(Connection connection, SqlTemplate template, SchemaShape actual) throws SQLException {
         int lastWithTable = Migration.ALL.stream()
@@ -47,7 +47,7 @@ final class LostHistory {
                 .orElseThrow();
         int firstMissing = Migration.ALL.stream()
                 .filter(file -> !actual.relations().containsAll(file.tables()))
-                .mapToInt(Migration::version)
+                .mapToInt(file -> file.version() == 27 ? 26 : file.version())
                 .min()
                 .orElse(lastWithTable + 1);
         for (Migration file : Migration.ALL) {
