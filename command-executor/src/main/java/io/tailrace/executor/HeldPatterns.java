@@ -37,12 +37,10 @@ record HeldPatterns(Patterns history, List<String> waiting, boolean isMoving) {
     boolean holds(OutboxRow event) {
         RowName name = RowName.event(event.name()).name().orElseThrow();
         int version = event.version().orElseThrow();
-        List<String> matching = RoutePattern.matching(name, version);
-        // A new subscription waits as a whole, and a wildcard that waits leaves the narrower patterns open.
-        boolean waits = history.equals(Patterns.NONE)
-                ? !waiting.isEmpty()
-                : matching.stream().anyMatch(waiting::contains)
-                        && matching.stream().noneMatch(history::isOpen);
-        return isMoving || waits || history.fateOf(name, version) != Patterns.Fate.OWED;
+        boolean waitsAsNew = history.equals(Patterns.NONE) && !waiting.isEmpty();
+        return isMoving
+                || waitsAsNew
+                || RoutePattern.matching(name, version).stream().anyMatch(waiting::contains)
+                || history.fateOf(name, version) != Patterns.Fate.OWED;
     }
 }

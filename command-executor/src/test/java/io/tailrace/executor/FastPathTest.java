@@ -193,7 +193,7 @@ class FastPathTest {
         Map<List<String>, Outcome> cases = Map.of(
                 List.of(exists), Outcome.HANDLED,
                 List.of(exists, waits), Outcome.WAITING,
-                List.of(change.formatted(BILLING, "shop.ordered", "OPENED", ""), waits), Outcome.HANDLED,
+                List.of(change.formatted(BILLING, "shop.ordered", "OPENED", ""), waits), Outcome.WAITING,
                 List.of(open, change.formatted(BILLING, "shop.*", "MOVED", "mail")), Outcome.WAITING,
                 List.of(open, wait.formatted("mail", "stock.*", "MOVING", BILLING)), Outcome.WAITING,
                 List.of(wait.formatted(BILLING, "stock.*", "FORMER_NAME", "mail")), Outcome.WAITING,
