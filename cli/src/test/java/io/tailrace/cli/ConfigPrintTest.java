@@ -98,11 +98,7 @@ class ConfigPrintTest {
                 .hasSize(2)
                 .anyMatch(line -> line.contains("tailrace_executor --operation Read --topic"))
                 .anyMatch(line -> line.contains("tailrace_operator --operation Read --topic"));
-        assertThat(acls)
-                .filteredOn(line -> line.contains("--topic shop.inbound-events"))
-                .singleElement()
-                .asString()
-                .contains("tailrace_router --operation Write");
+        assertThat(acls).noneMatch(line -> line.contains("inbound-events"));
         assertThat(print(config, "topics").out())
                 .contains("--create --topic shop.subscription-stream ")
                 .doesNotContain("inbound-events");

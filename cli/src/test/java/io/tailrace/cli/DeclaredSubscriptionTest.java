@@ -158,9 +158,8 @@ class DeclaredSubscriptionTest {
         }
     }
 
-    /** Other processes may lack the rights on its topics, and removing it from the file must be enough. */
     @Test
-    void configuredSubscriptionStaysUnknownToOtherProcesses(Stack stack) throws Exception {
+    void configuredSubscriptionIsKnownToOtherProcesses(Stack stack) throws Exception {
         Path file = write(
                 stack,
                 "application",
@@ -171,8 +170,8 @@ class DeclaredSubscriptionTest {
             awaitReady(application);
             assertThat(Discovery.RECORDED
                             .complete(config.subscribing(List.of()))
-                            .subscriptions())
-                    .isEmpty();
+                            .subscriptionNames())
+                    .containsExactly("billing");
         }
     }
 

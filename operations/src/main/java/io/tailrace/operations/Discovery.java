@@ -7,7 +7,7 @@ import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.kafka.client.ClientSettings;
 import io.tailrace.kafka.client.KafkaClients;
 import io.tailrace.kafka.client.KafkaErrors;
-import io.tailrace.kafka.topic.RecordedSubscriptions;
+import io.tailrace.kafka.subscription.KnownSubscriptions;
 import io.tailrace.kafka.topic.TopicDefaults;
 import java.time.Duration;
 import java.util.Comparator;
@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
  * count if none is stated. Subscriptions whose topics are deleted or hidden by ACLs are left out.
  */
 public enum Discovery {
-    /** Adds each subscription that has run and was not forgotten. */
+    /** Adds each subscription that is enrolled or has run, and was not forgotten. */
     RECORDED,
     /** Adds only those that an executor runs now, so that a removed one is neither judged nor changed. */
     RUNNING;
@@ -99,8 +99,7 @@ public enum Discovery {
                         .isEmpty()) {
             return List.of();
         }
-        return new RecordedSubscriptions(config)
-                .read().values().stream()
+        return KnownSubscriptions.read(config).unconfigured().stream()
                         .filter(each -> names.contains(each.name()))
                         .filter(each -> this == RECORDED
                                 || config.sources().stream()

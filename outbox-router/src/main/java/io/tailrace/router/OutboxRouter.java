@@ -21,6 +21,7 @@ import io.tailrace.kafka.client.SharedKafka;
 import io.tailrace.kafka.history.HistoryRecorder;
 import io.tailrace.kafka.offsets.CheckpointWriter;
 import io.tailrace.kafka.offsets.GroupOffsetInitializer;
+import io.tailrace.kafka.subscription.OlderSubscriptions;
 import io.tailrace.kafka.topic.PartitionCountCheck;
 import io.tailrace.kafka.topic.RouterRules;
 import io.tailrace.kafka.topic.TopicCatalog;
@@ -245,6 +246,7 @@ public final class OutboxRouter implements Part {
             ReplicationCheck.logOnce(config.kafka());
             RouterOffsetInitializer firstOffsets = new RouterOffsetInitializer(admin, config);
             firstOffsets.ensureOffsets();
+            new OlderSubscriptions(config, admin).enrollAll();
             startComponents(admin, rules, firstOffsets);
         } catch (StartRefused e) {
             closeDownTo(0);

@@ -96,10 +96,6 @@ final class PartAcls {
         allow(ROUTER, "Read", TOPIC, raw);
         destinations.forEach(name -> allow(ROUTER, "Write DescribeConfigs", TOPIC, name));
         allow(ROUTER, "Write", TOPIC, topics.subscriptionStream(), topics.auditFeed(), topics.history());
-        if (InboundConfig.isConfigured(config)) {
-            // Received events also go there until all subscriptions are enrolled.
-            allow(ROUTER, "Write", TOPIC, topics.inboundEvents());
-        }
         allow(ROUTER, "Read Write", TOPIC, topics.operations());
         // Delete is for trimming the records that every group has read.
         allow(ROUTER, "Write Delete", TOPIC, topics.commands());

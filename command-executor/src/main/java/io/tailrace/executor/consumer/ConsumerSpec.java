@@ -4,6 +4,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 import org.apache.kafka.common.TopicPartition;
@@ -18,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param topics called before every poll; while it is empty, the consumer stays out of the group
  * @param topicIdHashes the {@linkplain SubscriptionOffsets#topicIdHash id hash} of each topic
  * @param ends the offset up to which a partition may be read at present; 0 keeps it closed
+ * @param owesOnlyRetained whether reading goes on if retention has deleted unread records of a partition
  */
 public record ConsumerSpec(
         String group,
@@ -25,10 +27,22 @@ public record ConsumerSpec(
         DueRecordDecoder decoder,
         Map<String, String> topicIdHashes,
         String clientIdSuffix,
-        ToLongFunction<TopicPartition> ends) {
+        ToLongFunction<TopicPartition> ends,
+        Predicate<TopicPartition> owesOnlyRetained) {
 
     /** Two clients of one process must not have the same name. */
     private static final AtomicInteger CLIENT_SEQUENCE = new AtomicInteger();
+
+    /** For a consumer that owes every record. */
+    public ConsumerSpec(
+            String group,
+            Supplier<List<String>> topics,
+            DueRecordDecoder decoder,
+            Map<String, String> topicIdHashes,
+            String clientIdSuffix,
+            ToLongFunction<TopicPartition> ends) {
+        this(group, topics, decoder, topicIdHashes, clientIdSuffix, ends, _ -> false);
+    }
 
     /** Returns settings whose consumer stays out of the group while the condition holds. */
     public ConsumerSpec standingBy(BooleanSupplier condition) {
@@ -38,7 +52,8 @@ public record ConsumerSpec(
                 decoder,
                 topicIdHashes,
                 clientIdSuffix,
-                ends);
+                ends,
+                owesOnlyRetained);
     }
 
     /** Returns settings whose client id has this text before its suffix. */

@@ -274,7 +274,10 @@ public final class ExecutorConsumer implements AutoCloseable {
                     ? consumer.pollIdle(POLL_TIMEOUT)
                     : consumer.poll(POLL_TIMEOUT);
         } catch (OffsetOutOfRangeException e) {
-            Map<TopicPartition, Long> skippedTo = startOffsets.skipDeletedMarkers(consumer, e);
+            Map<TopicPartition, Long> skippedTo = startOffsets.skipExpired(consumer, e);
+            if (skippedTo.isEmpty()) {
+                skippedTo = startOffsets.skipDeletedMarkers(consumer, e);
+            }
             if (skippedTo.isEmpty()) {
                 startOffsets.repair(consumer, e);
                 throw new KafkaException("a topic was recreated or truncated: " + e.partitions());

@@ -7,6 +7,7 @@ import io.tailrace.kafka.offsets.GroupOffsetInitializer;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -88,6 +89,24 @@ final class StartOffsets {
         }
 
         return readable;
+    }
+
+    /** Moves the client past the deleted records that it does not owe. Returns the new positions. */
+    Map<TopicPartition, Long> skipExpired(KafkaConsumer<?, ?> consumer, OffsetOutOfRangeException outOfRange) {
+        Map<TopicPartition, Long> positions = outOfRange.offsetOutOfRangePartitions();
+        List<TopicPartition> lenient =
+                positions.keySet().stream().filter(spec.owesOnlyRetained()).toList();
+        Map<TopicPartition, Long> firsts = new HashMap<>(consumer.beginningOffsets(lenient, timeout));
+        firsts.entrySet().removeIf(first -> first.getValue() <= positions.getOrDefault(first.getKey(), 0L));
+        if (!firsts.isEmpty()) {
+            LOG.info(
+                    "Kafka's retention has deleted old events before a new subscription read them, so it continues with"
+                            + " the oldest that are left: group={} offsets={}",
+                    spec.group(),
+                    firsts);
+            firsts.forEach(consumer::seek);
+        }
+        return firsts;
     }
 
     /** Moves the client past deleted transaction markers. Returns the new positions; none if records may be gone. */

@@ -3,24 +3,23 @@ package io.tailrace.executor.scrub;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.RowName;
+import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.route.RoutePattern;
 import io.tailrace.executor.scrub.ScrubRequest.Delivery;
 import io.tailrace.kafka.subscription.CatchUp;
 import io.tailrace.kafka.subscription.Enrollment;
-import io.tailrace.kafka.subscription.Enrollments;
-import io.tailrace.kafka.topic.RecordedSubscriptions;
+import io.tailrace.kafka.subscription.KnownSubscriptions;
 import io.tailrace.postgres.SubscriptionStartTable;
+import io.tailrace.postgres.SubscriptionStartTable.Start;
+import io.tailrace.schema.PatternTable;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Collections;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * Knows which subscriptions owe a delivered event, as of one moment. Read it after the events' requests and before their
@@ -37,27 +36,21 @@ record Takers(Map<String, Enrollment> enrolled, Map<String, Set<String>> unenrol
 
     /** Reads Kafka before the database, so that no transaction is open while a broker is slow. */
     static Takers read(TailraceConfig config, Connection connection) throws SQLException {
-        Map<String, Enrollment> enrolled = new Enrollments(config).read();
-        Map<String, Set<String>> others = new HashMap<>();
-        List<SubscriptionConfig> known = Stream.concat(
-                        config.subscriptions().stream(), new RecordedSubscriptions(config).read().values().stream())
-                .toList();
-        known.forEach(each ->
-                others.computeIfAbsent(each.name(), _ -> new HashSet<>()).addAll(each.events()));
-        SubscriptionStartTable starts =
-                new SubscriptionStartTable(connection, config.source().tables());
+        KnownSubscriptions known = KnownSubscriptions.read(config);
+        TableNames tables = config.source().tables();
+        SubscriptionStartTable starts = new SubscriptionStartTable(connection, tables);
         if (starts.isReadable()) {
-            starts.read()
-                    .forEach(each -> others.computeIfAbsent(each.subscription(), _ -> new HashSet<>())
-                            .add(each.pattern()));
+            known = known.withTables(new PatternTable(tables).readAll(connection), Start.patternsOf(starts.read()));
         }
-        others.keySet().removeAll(enrolled.keySet());
-        Set<String> fromLatest =
-                known.stream().map(SubscriptionConfig::name).collect(Collectors.toCollection(HashSet::new));
-        known.stream()
-                .filter(each -> each.from() != SubscriptionConfig.From.LATEST)
-                .forEach(each -> fromLatest.remove(each.name()));
-        return new Takers(enrolled, others, fromLatest);
+        Set<String> fromLatest = new HashSet<>();
+        for (String name : known.names()) {
+            List<SubscriptionConfig> settings = known.settings(name);
+            if (!settings.isEmpty()
+                    && settings.stream().allMatch(each -> each.from() == SubscriptionConfig.From.LATEST)) {
+                fromLatest.add(name);
+            }
+        }
+        return new Takers(known.enrolled(), known.unenrolled(), fromLatest);
     }
 
     /** Returns the names of the subscriptions that have, or will get, an inbox row for the event. */

@@ -83,6 +83,12 @@ public final class Reading {
         return catchUp.isEmpty() ? input.endOf(partition) : open.getOrDefault(partition, 0L);
     }
 
+    /** Whether the partition belongs to a new subscription's catch-up, which begins at whatever the raw topic retains. */
+    public boolean owesOnlyRetained(TopicPartition partition) {
+        return open.containsKey(partition)
+                && catchUp.filter(each -> each.origin() == CatchUp.Origin.RAW).isPresent();
+    }
+
     public boolean takes(ConsumerRecord<byte[], byte[]> record) {
         return input.takes(record) && (past == null || !topics.contains(record.topic()) || past.contains(record));
     }

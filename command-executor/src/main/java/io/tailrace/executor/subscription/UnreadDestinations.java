@@ -3,14 +3,11 @@ package io.tailrace.executor.subscription;
 import io.tailrace.contract.config.RoutesConfig;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.contract.name.OperationsKey;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.route.RoutePattern;
 import io.tailrace.executor.consumer.SubscriptionOffsets;
 import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.kafka.subscription.CatchUp;
-import io.tailrace.kafka.subscription.Enrollment.Span;
-import io.tailrace.kafka.topic.OperationsTopic;
 import io.tailrace.kafka.topic.RecordedDestinations;
 import io.tailrace.kafka.topic.RecordedRules;
 import java.time.Instant;
@@ -26,42 +23,11 @@ import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
 
-/** Takes over a subscription that has run without an enrollment, and so has read the destinations. Stateless. */
+/** Plans the catch-up of a subscription that has read the destinations under a release before 0.8. Stateless. */
 record UnreadDestinations(SubscriptionOffsets offsets, SubscriptionConfig subscription) {
-
-    /** Returns the patterns of its last start. If that has stored none, today's stand in. */
-    Map<String, Span> patterns() {
-        TailraceConfig config = offsets.config();
-        OperationsTopic operations = new OperationsTopic(config);
-        Map<String, String> starts = operations.read(OperationsKey.PATTERN_CHANGE.prefix(
-                subscription.name() + "/" + config.source().name()));
-        String last = operations
-                .read(OperationsKey.PATTERNS.prefix(offsets.group()))
-                .getOrDefault("last-start", String.join("\n", subscription.events()));
-        Map<String, Span> spans = new HashMap<>();
-        // A start is an instant, followed by " earliest" if the subscription began at the oldest event.
-        last.lines()
-                .forEach(pattern -> spans.put(
-                        pattern,
-                        Optional.ofNullable(starts.get(pattern))
-                                .map(start -> new Span(
-                                        Optional.of(Instant.parse(start.split(" ", 2)[0])),
-                                        start.contains(" "),
-                                        Optional.empty()))
-                                .orElseGet(() -> new Span(Optional.empty(), isFromEarliest(), Optional.empty()))));
-        return spans;
-    }
 
     private boolean isFromEarliest() {
         return subscription.from() == SubscriptionConfig.From.EARLIEST;
-    }
-
-    /** Returns the partition count of its widest topic, which says how many executors may share it. */
-    int widestTopic() {
-        return offsets.initializer().committed().keySet().stream()
-                .mapToInt(partition -> partition.partition() + 1)
-                .max()
-                .orElse(0);
     }
 
     /**

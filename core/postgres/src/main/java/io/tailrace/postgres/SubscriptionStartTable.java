@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.UUID;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,7 +38,15 @@ public final class SubscriptionStartTable {
      * @param since by the database's clock
      * @param fromEarliest whether the subscription also takes older events
      */
-    public record Start(String subscription, String pattern, Instant since, boolean fromEarliest) {}
+    public record Start(String subscription, String pattern, Instant since, boolean fromEarliest) {
+
+        /** Returns the patterns by subscription. */
+        public static Map<String, List<String>> patternsOf(List<Start> starts) {
+            return starts.stream()
+                    .collect(Collectors.groupingBy(
+                            Start::subscription, Collectors.mapping(Start::pattern, Collectors.toList())));
+        }
+    }
 
     /**
      * An event that is published again.

@@ -11,6 +11,7 @@ import io.tailrace.kafka.deadletter.DiscardLog;
 import io.tailrace.kafka.offsets.TopicLosses;
 import io.tailrace.kafka.subscription.WithheldEvents;
 import io.tailrace.operations.NamedSql;
+import io.tailrace.operations.OpenPatterns;
 import io.tailrace.operations.OperationFailedException;
 import io.tailrace.operations.OperatorDatabase;
 import io.tailrace.operations.TimeWindow;
@@ -148,12 +149,21 @@ final class InboxReconciler {
      * @param window the commit times in which to look for events without an inbox row
      */
     Reconciliation.Counts run(Optional<TimeWindow> window) {
+        return run(window, Optional.of(subscription));
+    }
+
+    Reconciliation.Counts runForOpenPatterns(Optional<TimeWindow> window) {
+        return run(window, window.flatMap(_ -> OpenPatterns.of(config, subscription)));
+    }
+
+    /** @param taker has the patterns to look for in the window */
+    private Reconciliation.Counts run(Optional<TimeWindow> window, Optional<SubscriptionConfig> taker) {
         OperatorDatabase database = new OperatorDatabase(config.source());
         return database.call("sending events again", connection -> {
             try (RedeliveryWriter writer = new RedeliveryWriter(config, subscription.name())) {
                 sendUnfinished(connection, writer);
-                if (window.isPresent()) {
-                    sendUnhandled(connection, window.get(), writer);
+                if (window.isPresent() && taker.isPresent()) {
+                    sendUnhandled(connection, window.get(), taker.get(), writer);
                 }
             }
             return new Reconciliation.Counts(
@@ -250,10 +260,12 @@ final class InboxReconciler {
                 .toList();
     }
 
-    private void sendUnhandled(Connection connection, TimeWindow window, RedeliveryWriter writer) throws SQLException {
+    private void sendUnhandled(
+            Connection connection, TimeWindow window, SubscriptionConfig taker, RedeliveryWriter writer)
+            throws SQLException {
         // The database may have lost the inbox row that a discard had cancelled.
         DiscardLog discarded = DiscardLog.read(config, subscription.name());
-        try (RawEventScan scan = new RawEventScan(config, subscription)) {
+        try (RawEventScan scan = new RawEventScan(config, taker)) {
             WithheldEvents withheld = WithheldEvents.read(config)
                     .orElseThrow(() -> new OperationFailedException(
                             "Cannot tell which events the router has published, because Kafka lacks"

@@ -76,7 +76,7 @@ public final class Reconciliation {
         counts.add(new CommandReconciler(config.source(), dryRun).run());
         Optional<TimeWindow> window = since.map(start -> new TimeWindow(start, Instant.MAX));
         for (InboxReconciler subscription : InboxReconciler.of(config, config.subscriptions(), dryRun)) {
-            counts.add(subscription.run(window));
+            counts.add(subscription.runForOpenPatterns(window));
         }
         return List.copyOf(counts);
     }
@@ -89,6 +89,12 @@ public final class Reconciliation {
     public Counts run(SubscriptionConfig subscription, Optional<TimeWindow> window, boolean dryRun) {
         window.map(TimeWindow::since).ifPresent(this::requireInInbox);
         return InboxReconciler.of(config, subscription, dryRun).run(window);
+    }
+
+    /** Like {@link #run(SubscriptionConfig, Optional, boolean)}, with the open patterns in place of the given ones. */
+    public Counts runForOpenPatterns(SubscriptionConfig subscription, Optional<TimeWindow> window, boolean dryRun) {
+        window.map(TimeWindow::since).ifPresent(this::requireInInbox);
+        return InboxReconciler.of(config, subscription, dryRun).runForOpenPatterns(window);
     }
 
     /** Returns the ids of a subscription's pending and dead events whose payloads neither the raw topic nor the outbox has. */

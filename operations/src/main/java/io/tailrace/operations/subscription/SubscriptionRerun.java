@@ -5,6 +5,7 @@ import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.format.Contracts;
 import io.tailrace.contract.name.OperationsKey;
 import io.tailrace.kafka.topic.OperationsTopic;
+import io.tailrace.operations.OpenPatterns;
 import io.tailrace.operations.OperationFailedException;
 import io.tailrace.operations.OperatorDatabase;
 import io.tailrace.operations.TimeWindow;
@@ -84,14 +85,19 @@ public final class SubscriptionRerun {
             throw new IllegalArgumentException("a subscription rerun's round must be 1 or more, is " + round);
         }
 
+        // No handler is left for a closed pattern, so its completed events would only be cancelled or set aside.
+        SubscriptionConfig taker = OpenPatterns.of(config, subscription).orElse(null);
+        if (taker == null) {
+            return Map.of();
+        }
         return new OperatorDatabase(config.source()).call("rerunning events", connection -> {
             RerunRows rows = new RerunRows(connection, config, subscription.name(), round);
             Map<Outcome, Long> counts = new EnumMap<>(Outcome.class);
-            try (RawEventScan scan = new RawEventScan(config, subscription)) {
+            try (RawEventScan scan = new RawEventScan(config, taker)) {
                 List<Long> firsts = scan.startOffsets();
                 AtomicLong unseen = new AtomicLong(
                         hasRecoveryWithheldEvents()
-                                ? rows.countScrubbed(subscription, firsts, window, Optional.empty())
+                                ? rows.countScrubbed(taker, firsts, window, Optional.empty())
                                 : 0);
                 Set<UUID> scrubbed =
                         new CorrectionTable(config.source().tables()).scrubbedOf(connection, subscription.name());
@@ -99,7 +105,7 @@ public final class SubscriptionRerun {
                         + scan.read(window, found -> {
                             if (unseen.get() > 0) {
                                 unseen.addAndGet(
-                                        -rows.countScrubbed(subscription, firsts, window, Optional.of(rowsOf(found))));
+                                        -rows.countScrubbed(taker, firsts, window, Optional.of(rowsOf(found))));
                             }
                             List<Event> events = withoutNewViolations(without(found, scrubbed), rows);
                             Map<UUID, RerunRows.State> states =

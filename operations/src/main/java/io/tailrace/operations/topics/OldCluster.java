@@ -168,7 +168,7 @@ public final class OldCluster implements AutoCloseable {
         names.removeIf(topic -> config.topicNames().isReserved(topic, inventory.subscriptions()));
         names.add(config.topicNames().subscriptionStream());
         if (InboundConfig.isConfigured(config)) {
-            // Only subscriptions without an enrollment need it, and those do not move.
+            // Only the catch-up of an upgraded subscription reads it, and no catch-up moves.
             names.remove(config.topicNames().inboundEvents());
         }
         return new TreeMap<>(AdminCalls.describeExisting(admin, names));

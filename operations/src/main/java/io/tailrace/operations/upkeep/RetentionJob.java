@@ -9,7 +9,7 @@ import io.tailrace.contract.redact.DeclaredSecret;
 import io.tailrace.kafka.client.KafkaClients;
 import io.tailrace.kafka.offsets.CheckpointWriter;
 import io.tailrace.kafka.offsets.TopicLosses;
-import io.tailrace.kafka.topic.RecordedSubscriptions;
+import io.tailrace.kafka.subscription.KnownSubscriptions;
 import io.tailrace.operations.ExpiryRecord;
 import io.tailrace.operations.deadletter.DeadLetterFilter;
 import io.tailrace.operations.progress.EngineProgress;
@@ -169,7 +169,7 @@ final class RetentionJob {
                         .noneMatch(secret -> secret.erases() && secret.kind().equals(DeclaredSecret.EVENT))) {
             return;
         }
-        for (String name : new RecordedSubscriptions(config).read().keySet()) {
+        for (String name : KnownSubscriptions.read(config).names()) {
             if (!config.subscriptionNames().contains(name)) {
                 LOG.warn(
                         "No executor of subscription {} was found, but the events that it has not finished keep their secrets."

@@ -25,8 +25,7 @@ import io.tailrace.kafka.read.TopicFollower;
 import io.tailrace.kafka.read.TopicScanner;
 import io.tailrace.kafka.store.StoredRow;
 import io.tailrace.kafka.store.StoredRowPrefix;
-import io.tailrace.kafka.subscription.Enrollments;
-import io.tailrace.kafka.topic.RecordedSubscriptions;
+import io.tailrace.kafka.subscription.KnownSubscriptions;
 import io.tailrace.operations.OperationFailedException;
 import io.tailrace.operations.OperatorDatabase;
 import io.tailrace.operations.StoredValues;
@@ -41,7 +40,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Predicate;
@@ -193,10 +191,7 @@ final class UndeliveredEventIds {
 
     /** Includes those whose executors are down, which the configuration of a pass lacks. */
     private boolean addSubscriptions() {
-        Set<String> all = new TreeSet<>(config.subscriptionNames());
-        all.addAll(new RecordedSubscriptions(config).read().keySet());
-        all.addAll(new Enrollments(config).read().keySet());
-        all.forEach(name -> places.add(turn -> readSubscription(turn, name)));
+        KnownSubscriptions.read(config).names().forEach(name -> places.add(turn -> readSubscription(turn, name)));
         return true;
     }
 
@@ -205,8 +200,8 @@ final class UndeliveredEventIds {
         try {
             if (unread == null) {
                 // Without an enrollment, the patterns with which the subscription will go on are not known.
-                UnreadEvents events = new Enrollments(config)
-                        .read(name)
+                UnreadEvents events = Optional.ofNullable(
+                                KnownSubscriptions.read(config).enrolled().get(name))
                         .map(enrollment -> UnreadEvents.of(turn.admin(), config, name, enrollment))
                         .orElseGet(() ->
                                 UnreadEvents.inDestinations(turn.admin(), config, name, List.of(RoutePattern.ALL)));

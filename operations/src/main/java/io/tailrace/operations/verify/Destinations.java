@@ -108,7 +108,7 @@ final class Destinations {
     void addRoutesOf(Fact event) {
         for (String topic : of(event)) {
             if (current.add(topic)) {
-                // Received events go there while some subscription still reads the destinations.
+                // Releases before 0.9 have sent received events there.
                 all.add(topic.equals(topics.subscriptionStream()) ? topics.inboundEvents() : topic);
             }
         }

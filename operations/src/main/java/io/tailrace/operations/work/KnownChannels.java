@@ -2,10 +2,14 @@ package io.tailrace.operations.work;
 
 import io.tailrace.contract.SafeText;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.kafka.subscription.KnownSubscriptions;
 import io.tailrace.operations.Discovery;
 import io.tailrace.operations.OperatorDatabase;
 import io.tailrace.postgres.SubscriptionStartTable;
+import io.tailrace.postgres.SubscriptionStartTable.Start;
+import io.tailrace.schema.PatternTable;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -26,17 +30,19 @@ public record KnownChannels(TailraceConfig config, OperatorDatabase database) {
         this(config, new OperatorDatabase(config.source()));
     }
 
-    /** Returns {@code commands}, and then the subscriptions that are configured or have started in the database. */
+    /** Returns {@code commands}, and then the subscriptions that are configured or that the database knows. */
     public List<String> list() {
-        Set<String> subscriptions = new TreeSet<>(config.subscriptionNames());
-        database.call("listing the subscriptions", connection -> {
-                    var starts = new SubscriptionStartTable(
-                            connection, config.source().tables());
-                    return starts.isReadable() ? starts.read() : List.<SubscriptionStartTable.Start>of();
-                })
-                .forEach(start -> subscriptions.add(start.subscription()));
+        KnownSubscriptions configured = KnownSubscriptions.withoutKafka(config);
+        KnownSubscriptions known = database.call("listing the subscriptions", connection -> {
+            TableNames tables = config.source().tables();
+            var starts = new SubscriptionStartTable(connection, tables);
+            return starts.isReadable()
+                    ? configured.withTables(
+                            new PatternTable(tables).readAll(connection), Start.patternsOf(starts.read()))
+                    : configured;
+        });
         List<String> channels = new ArrayList<>(List.of(Topics.COMMANDS));
-        channels.addAll(subscriptions);
+        channels.addAll(known.names());
         return channels;
     }
 

@@ -18,6 +18,7 @@ import io.tailrace.contract.retry.RetryPolicy;
 import io.tailrace.contract.route.OnDeadLetter;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.Stream;
@@ -66,7 +67,7 @@ class StopsKeyTest {
                         () -> table,
                         _ -> DestinationStatus.writable(1 << 20, 1),
                         ContractCheck.NONE,
-                        new Subscribers(new Namespace("shop"), all, () -> Subscribers.Recorded.NONE))
+                        new Subscribers(new Namespace("shop"), all, Map::of))
                 .stopsKey(event);
     }
 

@@ -3,18 +3,17 @@ package io.tailrace.router.topology;
 import static io.tailrace.router.topology.RouterTestDriver.START;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.contract.pattern.Patterns;
 import io.tailrace.contract.config.RoutesConfig;
 import io.tailrace.contract.header.Addresses;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.contract.pattern.Patterns;
 import io.tailrace.contract.record.RecordKind;
 import io.tailrace.contract.route.OnDeadLetter;
 import io.tailrace.kafka.subscription.Enrollment;
 import io.tailrace.kafka.subscription.Enrollments;
 import io.tailrace.router.routing.DestinationStatus;
-import io.tailrace.router.routing.Subscribers;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
@@ -114,7 +113,7 @@ class AddressingTest {
 
     private void enroll(String subscription, String source, Enrollment enrollment) {
         enrolled.put(new Enrollments.Key(subscription, source), enrollment);
-        driver.enrollments = new Subscribers.Recorded(Map.copyOf(enrolled), true);
+        driver.enrollments = Map.copyOf(enrolled);
         driver.pipe(driver.topics.retry(Topics.EVENTS), Addresses.NOTICE, "notice", null);
     }
 }

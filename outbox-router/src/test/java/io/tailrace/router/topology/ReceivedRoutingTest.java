@@ -8,7 +8,6 @@ import static io.tailrace.contract.header.HeaderName.REASON;
 import static io.tailrace.contract.header.HeaderName.REPLAY_ID;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.contract.pattern.Patterns;
 import io.tailrace.contract.config.RedactConfig;
 import io.tailrace.contract.config.RoutesConfig;
 import io.tailrace.contract.config.RoutesConfig.Default;
@@ -16,13 +15,13 @@ import io.tailrace.contract.config.RoutesConfig.Rule;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.header.Received;
 import io.tailrace.contract.header.VerbatimHeaders;
+import io.tailrace.contract.pattern.Patterns;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.RecordKind;
 import io.tailrace.contract.route.OnDeadLetter;
 import io.tailrace.kafka.subscription.Enrollment;
 import io.tailrace.kafka.subscription.Enrollments;
 import io.tailrace.router.routing.DestinationStatus;
-import io.tailrace.router.routing.Subscribers;
 import io.tailrace.router.topology.RouterTestDriver.OutputRecord;
 import java.time.Duration;
 import java.util.List;
@@ -67,7 +66,7 @@ class ReceivedRoutingTest {
     }
 
     @Test
-    void aSubscriptionThatReadsTheDestinationsStillFindsTheRowInItsOwnTopic() {
+    void aRowThatASubscriptionTakesIsWrittenOnceAndOnlyToTheStream() {
         try (RouterTestDriver driver = new RouterTestDriver(ROUTES, RedactConfig.NONE)) {
             Enrollment billing = new Enrollment(
                     "billing",
@@ -75,12 +74,11 @@ class ReceivedRoutingTest {
                     Map.of(SOLD, Enrollment.Span.ADDED), Patterns.NONE,
                     true,
                     Optional.empty());
-            driver.enrollments =
-                    new Subscribers.Recorded(Map.of(new Enrollments.Key("billing", "shop"), billing), false);
+            driver.enrollments = Map.of(new Enrollments.Key("billing", "shop"), billing);
 
             send(driver, row(A, SOLD, A, ""));
 
-            assertThat(driver.readIds("shop.inbound-events")).containsExactly(A.toString());
+            assertThat(driver.readIds("shop.inbound-events")).isEmpty();
             assertThat(driver.readIds(PRIVATE)).containsExactly(A.toString());
         }
     }

@@ -16,7 +16,6 @@ import static io.tailrace.contract.header.HeaderName.TURN;
 import static io.tailrace.contract.header.HeaderName.WAIT;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.contract.pattern.Patterns;
 import io.tailrace.contract.config.RedactConfig;
 import io.tailrace.contract.config.RedactConfig.Scrub;
 import io.tailrace.contract.config.RoutesConfig;
@@ -24,12 +23,12 @@ import io.tailrace.contract.config.RoutesConfig.Default;
 import io.tailrace.contract.config.RoutesConfig.Rule;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
+import io.tailrace.contract.pattern.Patterns;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.RecordKind;
 import io.tailrace.contract.route.OnDeadLetter;
 import io.tailrace.kafka.subscription.Enrollment;
 import io.tailrace.kafka.subscription.Enrollments;
-import io.tailrace.router.routing.Subscribers;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -83,11 +82,9 @@ class RouterRedactionTest {
         try (RouterTestDriver driver = new RouterTestDriver(ROUTES, CARDS)) {
             Map<String, Enrollment.Span> spans =
                     Map.of("sales.refunded", Enrollment.Span.ADDED.endedAt(Instant.parse("2100-01-01T00:00:00Z")));
-            driver.enrollments = new Subscribers.Recorded(
-                    Map.of(
+            driver.enrollments = Map.of(
                             new Enrollments.Key("refunds", "shop"),
-                            new Enrollment("refunds", OnDeadLetter.AUTO, spans, Patterns.NONE, true, Optional.empty())),
-                    true);
+                            new Enrollment("refunds", OnDeadLetter.AUTO, spans, Patterns.NONE, true, Optional.empty()));
             event(driver, "a", "sales.refunded", PAYLOAD_OF_A);
             event(driver, "b", "sales.order-placed", PAYLOAD_OF_A);
 

@@ -14,6 +14,8 @@ import io.tailrace.contract.record.RecordKind;
 import io.tailrace.contract.retry.RetryPolicy;
 import io.tailrace.contract.route.OnDeadLetter;
 import io.tailrace.kafka.client.KafkaHeaders;
+import io.tailrace.kafka.subscription.Enrollment;
+import io.tailrace.kafka.subscription.Enrollments;
 import io.tailrace.router.decode.InputLimits;
 import io.tailrace.router.flow.RouterContext;
 import io.tailrace.router.flow.RowPolicies;
@@ -77,7 +79,7 @@ public final class RouterTestDriver implements AutoCloseable {
     final SimpleMeterRegistry registry = new SimpleMeterRegistry();
 
     /** What the router finds when it next reads the enrollments. */
-    Subscribers.Recorded enrollments = Subscribers.Recorded.NONE;
+    Map<Enrollments.Key, Enrollment> enrollments = Map.of();
 
     private final Path stateDirectory = createTempDirectory();
     final RouterMetrics metrics;

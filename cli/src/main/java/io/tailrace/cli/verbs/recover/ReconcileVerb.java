@@ -98,7 +98,8 @@ public final class ReconcileVerb extends Verb.OnOneSource {
             Reconciliation reconciliation = new Reconciliation(loadedConfig, Clock.systemUTC());
             Optional<Instant> start = Optional.ofNullable(since);
             counts = only.isPresent()
-                    ? List.of(reconciliation.run(only.get(), start.map(each -> new TimeWindow(each, until)), dryRun))
+                    ? List.of(reconciliation.runForOpenPatterns(
+                            only.get(), start.map(each -> new TimeWindow(each, until)), dryRun))
                     : reconciliation.run(start, dryRun);
             counts.forEach(each ->
                     log.add("%s: %s sent".formatted(each.channel(), each.pending() + each.dead() + each.unhandled())));

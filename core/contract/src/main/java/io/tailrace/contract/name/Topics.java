@@ -87,8 +87,8 @@ public record Topics(Namespace namespace) {
     }
 
     /**
-     * The destination of received events while some subscription still reads the destinations. Afterwards those events go
-     * only to the {@link #subscriptionStream}.
+     * The topic in which releases before 0.9 have left received events for subscriptions that read the destinations. No
+     * router writes it any more.
      */
     public String inboundEvents() {
         return prefixed(INBOUND_EVENTS);

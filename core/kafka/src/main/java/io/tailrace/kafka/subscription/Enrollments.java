@@ -40,15 +40,20 @@ public record Enrollments(TailraceConfig config) {
             return new Key(names[0], names[1]);
         }
 
-        private String text() {
+        String text() {
             return subscription + "/" + source;
         }
     }
 
     /** Returns the enrollments of all sources, also of those that the configuration lacks. */
     public Map<Key, Enrollment> readAll() {
+        return parse(entries());
+    }
+
+    /** Like {@link #readAll}, from the entries under the prefix. */
+    Map<Key, Enrollment> parse(Map<String, String> entries) {
         Map<Key, Enrollment> all = new HashMap<>();
-        entries().forEach((key, text) -> {
+        entries.forEach((key, text) -> {
             if (!text.isEmpty()) {
                 all.put(Key.parse(key), parse(key, text));
             }
@@ -77,22 +82,13 @@ public record Enrollments(TailraceConfig config) {
         return "".equals(entries().get(keyOf(subscription).text()));
     }
 
-    /** Whether a subscription has begun without an enrollment, so that its executors read the destinations. */
-    public boolean isAnyMissing() {
-        Map<String, String> begun = new OperationsTopic(config).read(OperationsKey.BEGUN.prefix());
-        Map<String, String> enrolled = entries();
-        // The name of a group ends in <subscription>.<source>, and a subscription's name has no dot.
-        String groups = config.namespace().executorGroup("", "").replaceFirst("\\.$", "");
-        return begun.keySet().stream()
-                .filter(key -> key.startsWith(groups))
-                .map(key -> key.substring(groups.length(), key.lastIndexOf('/')).replaceFirst("\\.", "/"))
-                .anyMatch(key -> !key.startsWith(Topics.COMMANDS + "/") && !enrolled.containsKey(key));
-    }
-
     /** The configuration must have one source. */
     public void write(String subscription, Enrollment enrollment) {
-        new OperationsTopic(config)
-                .write(PREFIX, Map.of(keyOf(subscription).text(), EnrollmentText.format(enrollment)));
+        write(keyOf(subscription), enrollment);
+    }
+
+    void write(Key key, Enrollment enrollment) {
+        new OperationsTopic(config).write(PREFIX, Map.of(key.text(), EnrollmentText.format(enrollment)));
     }
 
     /** Ends a subscription's enrollments for the sources of the configuration. Notify the routers afterwards. */

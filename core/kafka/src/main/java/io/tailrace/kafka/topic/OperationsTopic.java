@@ -12,6 +12,7 @@ import io.tailrace.kafka.client.SharedKafka;
 import io.tailrace.kafka.read.TopicScanner;
 import java.time.Duration;
 import java.util.Collection;
+import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -45,7 +46,22 @@ public record OperationsTopic(KafkaConfig kafka, String name) {
         return read(prefix, follower -> follower.read(kafka, prefix));
     }
 
-    /** Like {@link #read}, for a watcher that asks often. It may lack what other processes wrote within the given time. */
+    /** Like {@link #read(String)} for each kind, but scans the topic at most once. */
+    public Map<OperationsKey, Map<String, String>> read(List<OperationsKey> kinds) {
+        Map<OperationsKey, Map<String, String>> byKind = new EnumMap<>(OperationsKey.class);
+        Optional<Shared<SharedKafka>> held = SharedKafka.ifHeld(kafka);
+        if (held.isPresent()) {
+            try (var _ = held.get()) {
+                kinds.forEach(kind -> byKind.put(kind, read(kind.prefix())));
+            }
+        } else {
+            Map<String, String> all = scan(key -> kinds.stream().anyMatch(kind -> key.startsWith(kind.prefix())));
+            kinds.forEach(kind -> byKind.put(kind, withoutPrefix(all, kind.prefix())));
+        }
+        return byKind;
+    }
+
+    /** Like {@link #read(String)}, for a watcher that asks often. It may lack what other processes wrote within the given time. */
     public Map<String, String> readRecent(String prefix, Duration maxAge) {
         return read(prefix, follower -> follower.readRecent(kafka, prefix, maxAge));
     }
@@ -58,6 +74,10 @@ public record OperationsTopic(KafkaConfig kafka, String name) {
                 return fromMemory.apply(follower(clients.get()));
             }
         }
+        return withoutPrefix(scan(key -> key.startsWith(prefix)), prefix);
+    }
+
+    private Map<String, String> scan(Predicate<String> isWanted) {
         Map<String, String> entries = new HashMap<>();
         try (TopicScanner scan = scanner(kafka)) {
             List<TopicPartition> partitions = scan.partitions(name);
@@ -65,9 +85,9 @@ public record OperationsTopic(KafkaConfig kafka, String name) {
                     scan.beginningOffsets(partitions),
                     scan.endOffsets(partitions),
                     READ_TIMEOUT,
-                    record -> apply(record, key -> key.startsWith(prefix), entries));
+                    record -> apply(record, isWanted, entries));
         }
-        return withoutPrefix(entries, prefix);
+        return entries;
     }
 
     /**
@@ -137,7 +157,11 @@ public record OperationsTopic(KafkaConfig kafka, String name) {
 
     static Map<String, String> withoutPrefix(Map<String, String> entries, String prefix) {
         Map<String, String> values = new HashMap<>();
-        entries.forEach((key, value) -> values.put(key.substring(prefix.length()), value));
+        entries.forEach((key, value) -> {
+            if (key.startsWith(prefix)) {
+                values.put(key.substring(prefix.length()), value);
+            }
+        });
         return values;
     }
 }

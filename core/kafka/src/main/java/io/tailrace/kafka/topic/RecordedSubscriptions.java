@@ -10,8 +10,8 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * Reads and writes the subscriptions that handlers declare, for the processes whose configuration lacks them.
- * Stateless.
+ * Reads and writes the settings with which executors run the subscriptions, for the processes whose configuration lacks
+ * them. Stateless.
  *
  * <p>The operations topic has {@code subscription/<name>/<source>}. The value is the start position and then one
  * pattern a line, or empty once the subscription is forgotten.
@@ -42,7 +42,8 @@ public record RecordedSubscriptions(TailraceConfig config) {
         }
     }
 
-    private Map<String, SubscriptionConfig> parse(Map<String, String> entries) {
+    /** Like {@link #read}, from the entries under the prefix. */
+    public Map<String, SubscriptionConfig> parse(Map<String, String> entries) {
         Map<String, SubscriptionConfig> found = new TreeMap<>();
         new TreeMap<>(entries).forEach((key, value) -> {
             if (config.sources().stream().anyMatch(source -> key.endsWith("/" + source.name()))) {

@@ -74,16 +74,14 @@ public final class SimulatedRouter implements AutoCloseable {
     public static final String SUBSCRIBED = "c.*";
 
     /** The routes alone decide whether a dead letter of the router stops its key. */
-    private static final Subscribers.Recorded ENROLLED = new Subscribers.Recorded(
-            Map.of(
+    private static final Map<Enrollments.Key, Enrollment> ENROLLED = Map.of(
                     new Enrollments.Key(SUBSCRIPTION, "shop"),
                     new Enrollment(
                             SUBSCRIPTION,
                             OnDeadLetter.CONTINUE,
                             Map.of(SUBSCRIBED, Enrollment.Span.ADDED), Patterns.NONE,
                             true,
-                            Optional.empty())),
-            true);
+                            Optional.empty()));
 
     /** Kafka's default for {@code delete.retention.ms}. */
     private static final long DEFAULT_TOMBSTONE_MILLIS = Duration.ofDays(1).toMillis();

@@ -67,6 +67,8 @@ class RecordedBacklogTest {
 
             insertNewEvents(app);
             pipeline.start(PipelineStage.ROUTER, PipelineStage.ENGINE);
+            // The router has enrolled the subscription before it routed anything.
+            awaitRecords(installation, events(LAST - ROUTED), pipeline.topics().subscriptionStream());
             try (CommandExecutor executor = executor(pipeline)) {
                 executor.start();
                 assertOnceAndInOrder(app);
