@@ -9,7 +9,6 @@ import io.tailrace.contract.route.RoutePattern;
 import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.kafka.offsets.OffsetCheckpoint;
 import io.tailrace.kafka.subscription.Enrollment.Span;
-import io.tailrace.kafka.subscription.Enrollments.Key;
 import io.tailrace.kafka.topic.OperationsTopic;
 import io.tailrace.kafka.topic.TopicCatalog;
 import io.tailrace.kafka.topic.TopicProvisioner;
@@ -48,7 +47,7 @@ public record OlderSubscriptions(TailraceConfig config, Admin admin) {
         Set<String> begun =
                 new OperationsTopic(config).read(OperationsKey.BEGUN.prefix()).keySet();
         KnownSubscriptions known = KnownSubscriptions.read(config);
-        List<Key> older = begun.stream()
+        List<Enrollments.Key> older = begun.stream()
                 .flatMap(entry -> readerOfRedeliveries(entry).stream())
                 .filter(key -> !begun.contains(group(key) + "/" + stream()))
                 .filter(key -> isUnenrolled(known, key) && known.lastStart(key).isPresent())
@@ -58,7 +57,7 @@ public record OlderSubscriptions(TailraceConfig config, Admin admin) {
             return;
         }
         ensureStream(older.stream().map(this::group).toList());
-        for (Key key : older) {
+        for (Enrollments.Key key : older) {
             SubscriptionConfig settings = known.settings(key.subscription()).stream()
                     .findFirst()
                     .orElseGet(() -> new SubscriptionConfig(key.subscription(), List.of(RoutePattern.ALL)));
@@ -74,7 +73,7 @@ public record OlderSubscriptions(TailraceConfig config, Admin admin) {
     }
 
     /** @param entry {@code <group>/<topic>}. A group's name ends in {@code <subscription>.<source>}, and no subscription's has a dot. */
-    private Optional<Key> readerOfRedeliveries(String entry) {
+    private Optional<Enrollments.Key> readerOfRedeliveries(String entry) {
         String groups = config.namespace().executorGroup("", "").replaceFirst("\\.$", "");
         if (!entry.startsWith(groups)) {
             return Optional.empty();
@@ -82,16 +81,16 @@ public record OlderSubscriptions(TailraceConfig config, Admin admin) {
         String[] names = entry.substring(groups.length()).split("[./]", 2);
         String topic = "/" + config.topicNames().redelivery(names[0]);
         return Topics.isSubscriptionName(names[0]) && entry.endsWith(topic)
-                ? Optional.of(new Key(names[0], names[1].substring(0, names[1].length() - topic.length())))
+                ? Optional.of(new Enrollments.Key(names[0], names[1].substring(0, names[1].length() - topic.length())))
                 : Optional.empty();
     }
 
-    private static boolean isUnenrolled(KnownSubscriptions known, Key key) {
+    private static boolean isUnenrolled(KnownSubscriptions known, Enrollments.Key key) {
         return !known.enrollmentsOfAllSources().containsKey(key) && !known.isForgotten(key);
     }
 
     /** An older release has left no empty enrollment when it renamed or forgot a subscription. */
-    private boolean isRetired(Key key) {
+    private boolean isRetired(Enrollments.Key key) {
         String redelivery = config.topicNames().redelivery(key.subscription());
         return new OperationsTopic(config)
                         .read(OperationsKey.RENAMED.prefix())
@@ -120,7 +119,7 @@ public record OlderSubscriptions(TailraceConfig config, Admin admin) {
 
     /** Returns the first enrollment, with the patterns of the last start. If that has stored none, the given ones stand in. */
     public Enrollment enrollment(SubscriptionConfig subscription, String source) {
-        Key key = new Key(subscription.name(), source);
+        Enrollments.Key key = new Enrollments.Key(subscription.name(), source);
         Map<String, String> starts = new OperationsTopic(config).read(OperationsKey.PATTERN_CHANGE.prefix(key.text()));
         Map<String, Span> spans = new HashMap<>();
         for (String pattern : KnownSubscriptions.read(config).lastStart(key).orElse(subscription.events())) {
@@ -143,7 +142,7 @@ public record OlderSubscriptions(TailraceConfig config, Admin admin) {
                 subscription.name(), subscription.onDeadLetter(), spans, Patterns.NONE, false, Optional.of(catchUp));
     }
 
-    private String group(Key key) {
+    private String group(Enrollments.Key key) {
         return config.namespace().executorGroup(key.subscription(), key.source());
     }
 
