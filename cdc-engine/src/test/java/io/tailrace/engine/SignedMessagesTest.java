@@ -116,7 +116,8 @@ class SignedMessagesTest {
         try (EngineFixture fixture = new EngineFixture(stack, OutboxMode.MESSAGE).started()) {
             // The engine has read the table by now, so only a message can tell it more.
             awaitEmitted(fixture);
-            String forged = "SELECT pg_logical_emit_message(true, 'tailrace.pattern', '{\"schema\": \"tailrace\", %s}')";
+            String forged =
+                    "SELECT pg_logical_emit_message(true, 'tailrace.pattern', '{\"schema\": \"tailrace\", %s}')";
             String emit = "SELECT tailrace.emit('a.b', 'k')";
             stack.execute(
                     forged.formatted(

@@ -260,10 +260,7 @@ public final class ExecutorPart implements Part {
     }
 
     private void openSubscription(
-            SubscriptionConfig subscription,
-            Release release,
-            @Nullable ExternalHandler webhook,
-            ExecutorPool pool) {
+            SubscriptionConfig subscription, Release release, @Nullable ExternalHandler webhook, ExecutorPool pool) {
         ChannelWorkers channel = new ChannelWorkers(
                 SubscriptionSource.configOf(config, subscription),
                 subscription.name(),

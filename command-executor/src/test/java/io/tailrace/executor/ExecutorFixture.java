@@ -2,7 +2,6 @@ package io.tailrace.executor;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.tailrace.contract.pattern.Patterns;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tailrace.contract.config.ExecutorConfig;
@@ -11,6 +10,7 @@ import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.contract.pattern.Patterns;
 import io.tailrace.contract.record.RecordKind;
 import io.tailrace.contract.route.OnDeadLetter;
 import io.tailrace.executor.consumer.ExecutorConsumer;

@@ -337,7 +337,8 @@ class FastPathTest {
     void leavesEventOfAWaitingOrMovedPatternToSubscription(Stack stack) throws Exception {
         try (FastPathFixture two = new FastPathFixture(stack)) {
             UUID id = two.publish(null);
-            stack.execute("SELECT tailrace.add_pattern_wait('billing', 'shop.*', 'MOVED_HERE', 'old', 'shop.*', now())");
+            stack.execute(
+                    "SELECT tailrace.add_pattern_wait('billing', 'shop.*', 'MOVED_HERE', 'old', 'shop.*', now())");
             assertThat(two.dispatch(id).outcome()).isEqualTo(Outcome.WAITING);
             stack.execute(
                     "DELETE FROM tailrace.subscription_wait",

@@ -100,12 +100,12 @@ public enum Discovery {
             return List.of();
         }
         return KnownSubscriptions.read(config).unconfigured().stream()
-                        .filter(each -> names.contains(each.name()))
-                        .filter(each -> this == RECORDED
-                                || config.sources().stream()
-                                        .map(source -> config.namespace().executorGroup(each.name(), source.name()))
-                                        .anyMatch(group -> hasMembers(admin, group)))
-                        .toList();
+                .filter(each -> names.contains(each.name()))
+                .filter(each -> this == RECORDED
+                        || config.sources().stream()
+                                .map(source -> config.namespace().executorGroup(each.name(), source.name()))
+                                .anyMatch(group -> hasMembers(admin, group)))
+                .toList();
     }
 
     private static boolean hasMembers(Admin admin, String group) {

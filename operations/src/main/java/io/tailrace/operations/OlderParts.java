@@ -40,8 +40,8 @@ public final class OlderParts {
                 .filter(part -> part.part().equals(Reporter.ROUTER)
                         || config.sources().stream()
                                 .anyMatch(source -> source.name().equals(part.source())))
-                .map(part -> SafeText.of("the %s on host %s"
-                        .formatted(part.part(), part.host().isEmpty() ? "(unknown)" : part.host())))
+                .map(part -> SafeText.of(
+                        "the %s on host %s".formatted(part.part(), part.host().isEmpty() ? "(unknown)" : part.host())))
                 .distinct()
                 .sorted()
                 .collect(Collectors.joining(", "));

@@ -5,13 +5,13 @@ import static io.tailrace.router.RouterWithTopics.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.tailrace.contract.pattern.Patterns;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.tailrace.contract.config.RouterConfig;
 import io.tailrace.contract.config.RoutesConfig;
 import io.tailrace.contract.config.RoutesConfig.Rule;
+import io.tailrace.contract.pattern.Patterns;
 import io.tailrace.contract.route.OnDeadLetter;
 import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.kafka.subscription.Enrollment;
@@ -102,7 +102,13 @@ class DestinationChangesTest {
             Enrollments enrollments = new Enrollments(shop.config);
             enrollments.write(
                     "billing",
-                    new Enrollment("billing", OnDeadLetter.AUTO, Map.of("sales.*", Enrollment.Span.ADDED), Patterns.NONE, true, Optional.empty()));
+                    new Enrollment(
+                            "billing",
+                            OnDeadLetter.AUTO,
+                            Map.of("sales.*", Enrollment.Span.ADDED),
+                            Patterns.NONE,
+                            true,
+                            Optional.empty()));
             enrollments.notifyRouters();
             await("the routers follow the enrollment").atMost(TIMEOUT).until(() -> {
                 shop.route("sales");

@@ -75,8 +75,8 @@ class RulesArbiterTest {
 
     @Test
     void rulesThatTheLastReleaseRecordedComeBeforeTheCurrentOnes() {
-        Entries stored = new Entries(
-                Optional.of(rules("v2")), Set.copyOf(digests("v1", "v2")), List.of(), files, displaced);
+        Entries stored =
+                new Entries(Optional.of(rules("v2")), Set.copyOf(digests("v1", "v2")), List.of(), files, displaced);
 
         assertThat(stored.orderEndingWith(rules("v2"))).isEqualTo(digests("v1", "v2"));
     }
@@ -185,7 +185,10 @@ class RulesArbiterTest {
 
     private static RouterRules rules(String file, String... sources) {
         RoutesConfig routes = new RoutesConfig(
-                RoutesConfig.Default.NONE, true, OnDeadLetter.CONTINUE, List.of(new RoutesConfig.Rule("sales.*", file)));
+                RoutesConfig.Default.NONE,
+                true,
+                OnDeadLetter.CONTINUE,
+                List.of(new RoutesConfig.Rule("sales.*", file)));
         return new RouterRules(routes, TestRouters.RETRY, "contracts", List.of(sources));
     }
 }

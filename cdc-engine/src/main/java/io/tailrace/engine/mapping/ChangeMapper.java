@@ -1,6 +1,5 @@
 package io.tailrace.engine.mapping;
 
-import java.util.Map;
 import io.tailrace.contract.config.RedactConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
@@ -19,6 +18,7 @@ import io.tailrace.kafka.topic.KeyPartitions;
 import java.nio.charset.StandardCharsets;
 import java.util.IdentityHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -69,11 +69,20 @@ public final class ChangeMapper {
 
     /** Creates a mapper for changes that the engine makes itself, whose messages have no signature. */
     public ChangeMapper(CaptureSettings settings, MovedTables movedTables, SecretLabeler secrets) {
-        this(settings, movedTables, secrets, new TakerLabeler(Map.of()), new MessageSignatures(MessageKeys.NONE, () -> {}));
+        this(
+                settings,
+                movedTables,
+                secrets,
+                new TakerLabeler(Map.of()),
+                new MessageSignatures(MessageKeys.NONE, () -> {}));
     }
 
     public ChangeMapper(
-            CaptureSettings settings, MovedTables movedTables, SecretLabeler secrets, TakerLabeler takers, MessageSignatures signatures) {
+            CaptureSettings settings,
+            MovedTables movedTables,
+            SecretLabeler secrets,
+            TakerLabeler takers,
+            MessageSignatures signatures) {
         this.secrets = secrets;
         this.takers = takers;
         this.signatures = signatures;

@@ -1,10 +1,8 @@
 package io.tailrace.engine.source;
 
-import io.tailrace.schema.PatternTable;
-import io.tailrace.contract.pattern.Patterns;
-import java.util.Map;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.name.TableNames;
+import io.tailrace.contract.pattern.Patterns;
 import io.tailrace.contract.redact.DeclaredSecret;
 import io.tailrace.engine.position.WalPosition;
 import io.tailrace.engine.preflight.PreflightCheck;
@@ -18,6 +16,7 @@ import io.tailrace.postgres.SchemaCheck;
 import io.tailrace.postgres.Sql;
 import io.tailrace.postgres.format.Lsn;
 import io.tailrace.postgres.outbox.ScrubMark;
+import io.tailrace.schema.PatternTable;
 import io.tailrace.schema.Publication;
 import io.tailrace.schema.SecretTable;
 import java.nio.charset.StandardCharsets;
@@ -25,6 +24,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

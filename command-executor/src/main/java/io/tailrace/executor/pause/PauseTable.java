@@ -151,13 +151,7 @@ public final class PauseTable {
     private boolean mark(Connection connection, String name, PauseEntry seen, UUID mark, @Nullable String note)
             throws SQLException {
         return Sql.isTrue(
-                connection,
-                select + "mark_missing(?,?,?::uuid,?,?::text)",
-                channel,
-                name,
-                seen.probe(),
-                mark,
-                note);
+                connection, select + "mark_missing(?,?,?::uuid,?,?::text)", channel, name, seen.probe(), mark, note);
     }
 
     /** Resumes a name if its pause is of this kind. Returns whether it was. */

@@ -30,8 +30,8 @@ final class ClosedPatterns {
         boolean isGivenUp = switch (fate) {
             case OWED -> false;
             case ENDED -> true;
-            // A finished move has handed over the unread events. It cancels the rows that it has handed over itself.
-            case MOVED -> !patterns.isMoving(connection, subscription) && !inbox.hasRow(connection, claim.id());
+            // Only a finished move has handed the event over.
+            case MOVED -> !patterns.isMoving(connection, subscription);
         };
         if (isGivenUp) {
             inbox.cancel(connection, claim);

@@ -128,10 +128,7 @@ public final class Enroller {
                 Health.State.READY,
                 PatternWait.mostTelling(waits).stream()
                         .map(wait -> "subscription %s %s. %s"
-                                .formatted(
-                                        wait.subscription(),
-                                        wait.cause(),
-                                        String.join(" ; ", wait.waysOut())))
+                                .formatted(wait.subscription(), wait.cause(), String.join(" ; ", wait.waysOut())))
                         .collect(Collectors.joining(" ; ")));
     }
 
@@ -142,8 +139,8 @@ public final class Enroller {
         Enrollment next = lock.change(
                 awaited,
                 current -> current.equals(awaited) ? beginning.plan(current).confirmed(since) : current);
-        boolean beginsAtTheLatest = awaited.spans().values().stream()
-                .anyMatch(span -> span.since().isEmpty() && !span.fromEarliest());
+        boolean beginsAtTheLatest =
+                awaited.spans().values().stream().anyMatch(span -> span.since().isEmpty() && !span.fromEarliest());
         if (beginsAtTheLatest && next.isConfirmed() && now.isAfter(latestBeginning)) {
             LOG.warn(
                     "The routers have learnt of a new subscription only now, and may have passed some of its events. To"

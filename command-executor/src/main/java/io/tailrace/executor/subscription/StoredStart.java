@@ -1,12 +1,10 @@
 package io.tailrace.executor.subscription;
 
-import java.util.function.Function;
-import java.util.Set;
-import io.tailrace.contract.pattern.Patterns;
 import io.tailrace.contract.Deadline;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.SubscriptionConfig.From;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.pattern.Patterns;
 import io.tailrace.kafka.subscription.Enrollment.Span;
 import io.tailrace.postgres.Commits;
 import io.tailrace.postgres.SubscriptionStartTable;
@@ -19,9 +17,13 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
+import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -88,12 +90,27 @@ public final class StoredStart {
      * @return the starts by pattern, once all older events are skipped
      */
     public Optional<Map<String, Span>> restore(Patterns history) throws SQLException {
-        List<String> open = history.equals(Patterns.NONE) ? subscription.events() : history.open();
+        List<String> started = readAll().stream()
+                .filter(start -> start.subscription().equals(subscription.name()))
+                .map(Start::pattern)
+                .toList();
+        // Right after the upgrade from release 0.8, the history can have only the patterns that were added since.
+        Predicate<String> isOnlyAStart =
+                pattern -> started.contains(pattern) && history.last(pattern).isEmpty();
+        List<String> open = Stream.concat(
+                        history.open().stream(),
+                        subscription.events().stream()
+                                .filter(pattern -> history.equals(Patterns.NONE) || isOnlyAStart.test(pattern)))
+                .distinct()
+                .toList();
         List<Start> starts = inTransaction(table -> {
             // A pattern without a start begins at its declaration, or else now.
-            add(table, open, pattern -> history.last(pattern)
-                    .map(last -> new Span(Optional.of(last.at()), last.fromEarliest(), Optional.empty()))
-                    .orElse(Span.ADDED));
+            add(
+                    table,
+                    open,
+                    pattern -> history.last(pattern)
+                            .map(last -> new Span(Optional.of(last.at()), last.fromEarliest(), Optional.empty()))
+                            .orElse(Span.ADDED));
             return table.read().stream()
                     .filter(start -> start.subscription().equals(subscription.name()))
                     .toList();
@@ -132,7 +149,8 @@ public final class StoredStart {
     /** Copies the starts that Kafka has. Returns false if the database has failed, and the call must be repeated. */
     public boolean save(Map<String, Span> spans) {
         List<String> begun = spans.keySet().stream()
-                .filter(pattern -> spans.getOrDefault(pattern, Span.ADDED).since().isPresent())
+                .filter(pattern ->
+                        spans.getOrDefault(pattern, Span.ADDED).since().isPresent())
                 .filter(pattern -> spans.getOrDefault(pattern, Span.ADDED).isOpen())
                 .toList();
         try {
@@ -148,7 +166,8 @@ public final class StoredStart {
         }
     }
 
-    private boolean add(SubscriptionStartTable table, List<String> patterns, Function<String, Span> spans) throws SQLException {
+    private boolean add(SubscriptionStartTable table, List<String> patterns, Function<String, Span> spans)
+            throws SQLException {
         // Sorted, so that two executors cannot deadlock.
         for (String pattern : patterns.stream().sorted().toList()) {
             Span span = spans.apply(pattern);

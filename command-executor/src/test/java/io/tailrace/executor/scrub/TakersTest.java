@@ -59,7 +59,8 @@ class TakersTest {
                 address,
                 OnDeadLetter.AUTO,
                 Map.of("sales.*", new Enrollment.Span(Optional.empty(), fromEarliest, Optional.empty())),
-                Patterns.NONE, true,
+                Patterns.NONE,
+                true,
                 catchUp.map(origin -> new CatchUp(origin, patterns, "", List.of(), Optional.empty())));
     }
 }

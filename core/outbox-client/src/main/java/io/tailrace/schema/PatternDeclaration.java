@@ -113,10 +113,8 @@ public record PatternDeclaration(Release release, List<String> subscriptions, bo
                         connection,
                         "SELECT subscription, array_agg(pattern) FROM %s GROUP BY 1"
                                 .formatted(tables().qualified("subscription_start")),
-                        row -> Map.entry(
-                                row.getString(1),
-                                Patterns.ofOpen(
-                                        List.of((String[]) row.getArray(2).getArray()))))
+                        row -> Map.entry(row.getString(1), Patterns.ofOpen(List.of((String[])
+                                row.getArray(2).getArray()))))
                 .stream()
                 .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue));
     }

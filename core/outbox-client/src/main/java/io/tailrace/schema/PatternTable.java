@@ -32,8 +32,9 @@ public record PatternTable(TableNames tables) {
     /** Returns the history of each subscription that has one. */
     public Map<String, Patterns> readAll(Connection connection) throws SQLException {
         Map<String, List<PatternChange>> changes = new TreeMap<>();
-        select(connection, "").forEach(row -> changes.computeIfAbsent(row.subscription(), _ -> new ArrayList<>())
-                .add(row.change()));
+        select(connection, "")
+                .forEach(row -> changes.computeIfAbsent(row.subscription(), _ -> new ArrayList<>())
+                        .add(row.change()));
         Map<String, Patterns> all = new TreeMap<>();
         changes.forEach((subscription, own) -> all.put(subscription, new Patterns(own)));
         return all;

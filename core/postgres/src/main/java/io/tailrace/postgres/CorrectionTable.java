@@ -142,15 +142,10 @@ public final class CorrectionTable {
 
     /** Gives another subscription the corrections of these events, unless it has its own. */
     public void copy(Connection connection, String subscription, String successor, List<UUID> ids) throws SQLException {
-        change(
-                connection,
-                """
+        change(connection, """
                 INSERT INTO %1$s (event_id, subscription, event_name, tenant_id, ordering_key, content_type, payload, corrected_at)
                 SELECT event_id, ?, event_name, tenant_id, ordering_key, content_type, payload, corrected_at FROM %1$s
-                WHERE subscription = ? AND event_id = ANY (?) ON CONFLICT DO NOTHING""".formatted(table),
-                successor,
-                subscription,
-                Sql.array(connection, "uuid", ids, id -> id));
+                WHERE subscription = ? AND event_id = ANY (?) ON CONFLICT DO NOTHING""".formatted(table), successor, subscription, Sql.array(connection, "uuid", ids, id -> id));
     }
 
     public void delete(Connection connection, String subscription) throws SQLException {

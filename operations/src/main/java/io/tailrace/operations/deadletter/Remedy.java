@@ -85,8 +85,8 @@ public enum Remedy {
 
     /** The command that ends the pattern which takes an event, for {@link #DEPLOY_OR_END}. */
     public static String endPattern(String subscription, String eventName) {
-        return ShellText.commandLine(List.of(
-                "subscriptions", "forget", subscription, "--pattern=" + eventName, "--why=handler-removed"));
+        return ShellText.commandLine(
+                List.of("subscriptions", "forget", subscription, "--pattern=" + eventName, "--why=handler-removed"));
     }
 
     /** Whether a replay cannot help. */

@@ -1,10 +1,10 @@
 package io.tailrace.operations.progress;
 
-import io.tailrace.contract.pattern.Patterns;
 import io.tailrace.contract.Deadline;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.contract.pattern.Patterns;
 import io.tailrace.contract.route.OnDeadLetter;
 import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.kafka.client.KafkaHeaders;

@@ -1,17 +1,18 @@
 package io.tailrace.operations.rename;
 
-import java.util.Set;
-import java.sql.SQLException;
-import io.tailrace.contract.route.RoutePattern;
-import java.util.function.Predicate;
-import io.tailrace.contract.pattern.Patterns;
-import io.tailrace.contract.pattern.PatternWait;
-import io.tailrace.schema.PatternTable;
 import io.tailrace.contract.pattern.PatternChange;
-import java.util.List;
+import io.tailrace.contract.pattern.PatternWait;
+import io.tailrace.contract.pattern.Patterns;
+import io.tailrace.contract.route.RoutePattern;
+import io.tailrace.schema.PatternTable;
 import java.sql.Connection;
+import java.sql.SQLException;
 import java.util.Comparator;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
+
 /**
  * The patterns that a subscription has declared while it waited for a move or a rename, and that nothing else holds back.
  * Its application may have published their events since then.

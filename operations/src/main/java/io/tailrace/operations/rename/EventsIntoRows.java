@@ -1,38 +1,39 @@
 package io.tailrace.operations.rename;
 
-import io.tailrace.kafka.subscription.WithheldEvents;
-import io.tailrace.operations.progress.UnreadEvents;
-import io.tailrace.kafka.read.TopicScanner;
-import org.apache.kafka.common.TopicPartition;
-import io.tailrace.operations.TimeWindow;
-import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.kafka.offsets.SubscriptionRecords;
 import io.tailrace.contract.config.SubscriptionConfig;
-import io.tailrace.postgres.Sql;
-import io.tailrace.kafka.read.ScanLimit;
-import java.sql.SQLException;
-import io.tailrace.contract.route.RoutePattern;
-import io.tailrace.operations.subscription.RawEventScan;
-import io.tailrace.kafka.topic.PartitionHistory;
-import java.util.Optional;
-import io.tailrace.operations.OperatorDatabase;
-import org.apache.kafka.clients.admin.OffsetSpec;
-import io.tailrace.kafka.offsets.OffsetCheckpoint;
-import io.tailrace.operations.NamedSql;
-import java.util.Map;
-import java.util.List;
-import io.tailrace.kafka.client.KafkaHeaders;
-import java.time.Instant;
-import io.tailrace.operations.subscription.InboxRow;
-import io.tailrace.contract.header.Headers;
+import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
-import io.tailrace.kafka.subscription.Enrollments;
-import io.tailrace.kafka.subscription.Enrollment;
-import java.sql.Connection;
-import io.tailrace.kafka.subscription.CatchUp;
+import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.Bytes;
+import io.tailrace.contract.route.RoutePattern;
 import io.tailrace.kafka.client.AdminCalls;
+import io.tailrace.kafka.client.KafkaHeaders;
+import io.tailrace.kafka.offsets.OffsetCheckpoint;
+import io.tailrace.kafka.offsets.SubscriptionRecords;
+import io.tailrace.kafka.read.ScanLimit;
+import io.tailrace.kafka.read.TopicScanner;
+import io.tailrace.kafka.subscription.CatchUp;
+import io.tailrace.kafka.subscription.Enrollment;
+import io.tailrace.kafka.subscription.Enrollments;
+import io.tailrace.kafka.subscription.WithheldEvents;
+import io.tailrace.kafka.topic.PartitionHistory;
+import io.tailrace.operations.NamedSql;
+import io.tailrace.operations.OperatorDatabase;
+import io.tailrace.operations.TimeWindow;
+import io.tailrace.operations.progress.UnreadEvents;
+import io.tailrace.operations.subscription.InboxRow;
+import io.tailrace.operations.subscription.RawEventScan;
+import io.tailrace.postgres.Sql;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.OffsetSpec;
+import org.apache.kafka.common.TopicPartition;
+
 /**
  * Gives a stopped subscription a pending inbox row for events that it has yet to handle. Only rows keep the events of a key
  * in order if they come from different places, so the subscription's own unread events become rows too. The caller sends
@@ -90,19 +91,25 @@ record EventsIntoRows(TailraceConfig config, Admin admin, String subscription) {
     void addUnread(String reader, Selection selection, Map<TopicPartition, Long> ends) {
         UnreadEvents unread = UnreadEvents.of(
                 admin, config, reader, new Enrollments(config).read(reader).orElseThrow());
-        Map<TopicPartition, Long> from = unread.progress().only(ends::containsKey).finishedUpTo();
+        Map<TopicPartition, Long> from =
+                unread.progress().only(ends::containsKey).finishedUpTo();
         PartitionHistory partitions = PartitionHistory.read(config);
         database().call("turning the unread events of " + reader + " into rows", connection -> {
             try (TopicScanner scanner = new TopicScanner(config.kafka(), Map.of())) {
-                scanner.scanBatches(from, ends, ScanLimit.idle(TopicScanner.READ_TIMEOUT), records -> insert(
-                                connection,
-                                reader,
-                                records.stream()
-                                        .filter(unread::takes)
-                                        .map(record -> KafkaHeaders.fromKafka(record.headers()))
-                                        .filter(headers -> selection.takes(headers) && !isSkipped(reader, headers))
-                                        .flatMap(headers -> rowOf(headers, partitions).stream())
-                                        .toList()))
+                scanner.scanBatches(
+                                from,
+                                ends,
+                                ScanLimit.idle(TopicScanner.READ_TIMEOUT),
+                                records -> insert(
+                                        connection,
+                                        reader,
+                                        records.stream()
+                                                .filter(unread::takes)
+                                                .map(record -> KafkaHeaders.fromKafka(record.headers()))
+                                                .filter(headers ->
+                                                        selection.takes(headers) && !isSkipped(reader, headers))
+                                                .flatMap(headers -> rowOf(headers, partitions).stream())
+                                                .toList()))
                         .throwIfTimedOut();
             }
             return true;
@@ -118,14 +125,18 @@ record EventsIntoRows(TailraceConfig config, Admin admin, String subscription) {
         database().call("fetching the events for which " + subscription + " has waited", connection -> {
             try (RawEventScan scan = new RawEventScan(config, new SubscriptionConfig(subscription, patterns))) {
                 scan.leaveOut(withheld.refused());
-                return scan.read(new TimeWindow(since, Instant.MAX), events -> insert(
-                        connection,
-                        subscription,
-                        events.stream()
-                                .filter(event -> !withheld.contains(event.row().rawPartition(), event.placedHeaders()))
-                                .filter(event -> !isSkipped(subscription, event.content().headers()))
-                                .map(RawEventScan.Event::row)
-                                .toList()));
+                return scan.read(
+                        new TimeWindow(since, Instant.MAX),
+                        events -> insert(
+                                connection,
+                                subscription,
+                                events.stream()
+                                        .filter(event ->
+                                                !withheld.contains(event.row().rawPartition(), event.placedHeaders()))
+                                        .filter(event -> !isSkipped(
+                                                subscription, event.content().headers()))
+                                        .map(RawEventScan.Event::row)
+                                        .toList()));
             }
         });
     }
@@ -139,18 +150,20 @@ record EventsIntoRows(TailraceConfig config, Admin admin, String subscription) {
         String key = event.textOrNull(HeaderName.CE_PARTITIONKEY);
         return event.text(HeaderName.CE_ID)
                 .flatMap(OperatorDatabase::parseUuid)
-                .flatMap(id -> event.place(HeaderName.SEQ).map(place -> new InboxRow(
-                        id,
-                        event.textOrNull(HeaderName.CE_TYPE),
-                        key,
-                        partitions.rawPartition(
-                                config.ceSource(),
-                                Bytes.utf8(key == null ? id.toString() : key).array(),
-                                place),
-                        place.offset(),
-                        place,
-                        0,
-                        false)));
+                .flatMap(id -> event.place(HeaderName.SEQ)
+                        .map(place -> new InboxRow(
+                                id,
+                                event.textOrNull(HeaderName.CE_TYPE),
+                                key,
+                                partitions.rawPartition(
+                                        config.ceSource(),
+                                        Bytes.utf8(key == null ? id.toString() : key)
+                                                .array(),
+                                        place),
+                                place.offset(),
+                                place,
+                                0,
+                                false)));
     }
 
     private void insert(Connection connection, String reader, List<InboxRow> rows) throws SQLException {

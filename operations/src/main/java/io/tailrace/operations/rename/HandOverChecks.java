@@ -1,32 +1,33 @@
 package io.tailrace.operations.rename;
 
-import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
-import java.util.UUID;
-import io.tailrace.kafka.read.TopicScanner;
-import io.tailrace.kafka.topic.TopicProvisioner;
-import io.tailrace.kafka.topic.TopicDefaults;
-import io.tailrace.kafka.topic.TopicCatalog;
-import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.postgres.SubscriptionStartTable;
-import io.tailrace.kafka.offsets.SubscriptionRecords;
-import io.tailrace.contract.config.SubscriptionConfig;
-import io.tailrace.operations.subscription.SubscriptionCleaner;
-import io.tailrace.operations.StoredValues;
-import io.tailrace.kafka.store.StoredRowPrefix;
-import io.tailrace.kafka.store.StoredRow;
 import io.tailrace.contract.StartRefused;
-import io.tailrace.contract.route.RoutePattern;
-import io.tailrace.operations.reconcile.Reconciliation;
-import java.util.function.Predicate;
-import java.util.Optional;
-import io.tailrace.operations.OperatorDatabase;
-import java.util.List;
-import io.tailrace.kafka.read.LaneView;
+import io.tailrace.contract.config.SubscriptionConfig;
+import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
-import io.tailrace.kafka.read.CompactedTopicReader;
-import java.time.Clock;
+import io.tailrace.contract.route.RoutePattern;
 import io.tailrace.kafka.client.AdminCalls;
+import io.tailrace.kafka.offsets.SubscriptionRecords;
+import io.tailrace.kafka.read.CompactedTopicReader;
+import io.tailrace.kafka.read.LaneView;
+import io.tailrace.kafka.read.TopicScanner;
+import io.tailrace.kafka.store.StoredRow;
+import io.tailrace.kafka.store.StoredRowPrefix;
+import io.tailrace.kafka.topic.TopicCatalog;
+import io.tailrace.kafka.topic.TopicDefaults;
+import io.tailrace.kafka.topic.TopicProvisioner;
+import io.tailrace.operations.OperatorDatabase;
+import io.tailrace.operations.StoredValues;
+import io.tailrace.operations.reconcile.Reconciliation;
+import io.tailrace.operations.subscription.SubscriptionCleaner;
+import io.tailrace.postgres.SubscriptionStartTable;
+import java.time.Clock;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.function.Predicate;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
+
 /** What a rename and a move check and prepare before they hand events to another subscription. Stateless. */
 final class HandOverChecks {
 

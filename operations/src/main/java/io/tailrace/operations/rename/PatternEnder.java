@@ -1,23 +1,24 @@
 package io.tailrace.operations.rename;
 
-import io.tailrace.operations.OlderParts;
-import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.kafka.offsets.SubscriptionRecords;
-import io.tailrace.operations.subscription.SubscriptionCleaner;
-import java.util.stream.Stream;
-import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.SafeText;
-import io.tailrace.contract.route.RoutePattern;
-import io.tailrace.operations.replay.Replay;
-import io.tailrace.contract.pattern.Patterns;
-import io.tailrace.contract.pattern.PatternWait;
+import io.tailrace.contract.StartRefused;
+import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.pattern.PatternChange;
-import java.util.Optional;
-import java.util.List;
+import io.tailrace.contract.pattern.PatternWait;
+import io.tailrace.contract.pattern.Patterns;
+import io.tailrace.contract.route.RoutePattern;
 import io.tailrace.kafka.client.KafkaClients;
-import io.tailrace.kafka.subscription.GroupMembers;
+import io.tailrace.kafka.offsets.SubscriptionRecords;
 import io.tailrace.kafka.subscription.Enrollments;
+import io.tailrace.kafka.subscription.GroupMembers;
+import io.tailrace.operations.OlderParts;
+import io.tailrace.operations.replay.Replay;
+import io.tailrace.operations.subscription.SubscriptionCleaner;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
+
 /**
  * Ends a pattern of a subscription that goes on, and gives up its unhandled events, unless another open pattern takes them.
  * The executors cancel those that are still on their way. For a pattern that only waits, it withdraws the wait. Can be
@@ -62,13 +63,18 @@ public final class PatternEnder {
         }
         long givenUp = 0;
         for (Plan plan : plans) {
-            givenUp += plan.rows().stream().mapToLong(rows -> rows.open().size()).sum();
+            givenUp +=
+                    plan.rows().stream().mapToLong(rows -> rows.open().size()).sum();
             if (!request.dryRun()) {
                 carryOut(plan, request);
             }
         }
         return new Result(
-                plans.stream().flatMap(plan -> plan.patterns().stream()).distinct().toList(), givenUp);
+                plans.stream()
+                        .flatMap(plan -> plan.patterns().stream())
+                        .distinct()
+                        .toList(),
+                givenUp);
     }
 
     /** Says which patterns a verb could have meant. */
@@ -79,7 +85,8 @@ public final class PatternEnder {
                 .toList();
         return new StartRefused(
                 open.isEmpty()
-                        ? "no subscription %s has an open pattern: check the name with tailrace status".formatted(subscription)
+                        ? "no subscription %s has an open pattern: check the name with tailrace status"
+                                .formatted(subscription)
                         : "subscription %s has no open pattern %s. Its patterns are: %s"
                                 .formatted(subscription, SafeText.of(pattern), String.join(", ", open)));
     }
@@ -105,8 +112,9 @@ public final class PatternEnder {
         }
 
         List<PatternRows> rows() {
-            List<String> staying =
-                    history.open().stream().filter(each -> !ending.contains(each)).toList();
+            List<String> staying = history.open().stream()
+                    .filter(each -> !ending.contains(each))
+                    .toList();
             return ending.stream()
                     .map(pattern -> new PatternRows(source, subscription, new Selection(pattern, staying)))
                     .toList();
@@ -123,7 +131,9 @@ public final class PatternEnder {
         boolean staysWaiting =
                 own.stream().anyMatch(wait -> wait.kind() != PatternWait.Kind.BESIDE && !isMeant(wait.pattern()));
         List<PatternWait> withdrawn = own.stream().anyMatch(wait -> isMeant(wait.pattern()))
-                ? own.stream().filter(wait -> !staysWaiting || isMeant(wait.pattern())).toList()
+                ? own.stream()
+                        .filter(wait -> !staysWaiting || isMeant(wait.pattern()))
+                        .toList()
                 : List.of();
         List<String> ending = history.all().stream()
                 .filter(pattern -> isMeant(pattern) && history.movedTo(pattern).isEmpty())
@@ -148,9 +158,14 @@ public final class PatternEnder {
                 .filter(wider -> RoutePattern.covers(List.of(wider), List.of(typed)))
                 .findAny()
                 .ifPresent(wider -> {
-                    throw new StartRefused(("subscription %s takes %s by its pattern %s. Deploy it without that pattern,"
-                                    + " and then run: %s")
-                            .formatted(subscription, SafeText.of(typed), wider, PatternWait.forget(subscription, wider)));
+                    throw new StartRefused(
+                            ("subscription %s takes %s by its pattern %s. Deploy it without that pattern,"
+                                            + " and then run: %s")
+                                    .formatted(
+                                            subscription,
+                                            SafeText.of(typed),
+                                            wider,
+                                            PatternWait.forget(subscription, wider)));
                 });
     }
 
@@ -173,10 +188,11 @@ public final class PatternEnder {
                         .filter(plan.patterns()::contains)
                         .findAny()
                         .ifPresent(pattern -> {
-                            throw new StartRefused(("an executor of subscription %s still has the pattern %s, and would open it"
-                                            + " again: first deploy a release without it. One that was killed stays in"
-                                            + " the group until its session times out")
-                                    .formatted(subscription, pattern));
+                            throw new StartRefused(
+                                    ("an executor of subscription %s still has the pattern %s, and would open it"
+                                                    + " again: first deploy a release without it. One that was killed stays in"
+                                                    + " the group until its session times out")
+                                            .formatted(subscription, pattern));
                         });
     }
 

@@ -1,24 +1,25 @@
 package io.tailrace.operations.rename;
 
-import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.contract.StopSignal;
-import java.sql.SQLException;
-import io.tailrace.kafka.subscription.RouterConfirmation;
-import io.tailrace.contract.pattern.Patterns;
-import io.tailrace.contract.pattern.PatternWait;
-import io.tailrace.schema.PatternTable;
-import java.util.Optional;
-import io.tailrace.operations.OperatorDatabase;
-import io.tailrace.operations.OperationFailedException;
-import java.util.List;
-import io.tailrace.contract.Health;
-import io.tailrace.kafka.subscription.Enrollments;
-import io.tailrace.kafka.subscription.Enrollment;
-import java.time.Duration;
 import io.tailrace.contract.Deadline;
-import java.sql.Connection;
+import io.tailrace.contract.Health;
+import io.tailrace.contract.StopSignal;
+import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.contract.pattern.PatternWait;
+import io.tailrace.contract.pattern.Patterns;
+import io.tailrace.kafka.subscription.Enrollment;
+import io.tailrace.kafka.subscription.Enrollments;
+import io.tailrace.kafka.subscription.RouterConfirmation;
+import io.tailrace.operations.OperationFailedException;
+import io.tailrace.operations.OperatorDatabase;
 import io.tailrace.postgres.Commits;
+import io.tailrace.schema.PatternTable;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
 import org.apache.kafka.clients.admin.Admin;
+
 /**
  * Reads and changes the patterns of one source's subscriptions, in the database first and then in Kafka. Opens its clients
  * for each call. Thread-safe.

@@ -1,25 +1,26 @@
 package io.tailrace.operations.rename;
 
-import io.tailrace.operations.OlderParts;
-import java.util.UUID;
-import org.apache.kafka.common.TopicPartition;
-import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.StartRefused;
-import io.tailrace.operations.replay.Replay;
-import io.tailrace.operations.reconcile.Reconciliation;
-import io.tailrace.contract.pattern.Patterns;
-import io.tailrace.contract.pattern.PatternWait;
-import io.tailrace.schema.PatternTable;
+import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.pattern.PatternChange;
-import java.util.Optional;
-import java.util.Map;
-import java.util.List;
+import io.tailrace.contract.pattern.PatternWait;
+import io.tailrace.contract.pattern.Patterns;
 import io.tailrace.kafka.client.KafkaClients;
-import java.util.HashSet;
-import io.tailrace.kafka.subscription.Enrollment;
-import java.time.Clock;
 import io.tailrace.kafka.subscription.CatchUp;
+import io.tailrace.kafka.subscription.Enrollment;
+import io.tailrace.operations.OlderParts;
+import io.tailrace.operations.reconcile.Reconciliation;
+import io.tailrace.operations.replay.Replay;
+import io.tailrace.schema.PatternTable;
+import java.time.Clock;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.common.TopicPartition;
+
 /**
  * Hands one pattern to another subscription, with every event of it that the old subscription has not finished. The
  * executors of both are stopped. Opens its clients for each call. Thread-safe.
@@ -93,7 +94,8 @@ public final class PatternMover {
             throw new StartRefused(advice);
         });
         if (renames.isFormerName(to)) {
-            throw new StartRefused("subscription %s was renamed, and can never run again: use its new name".formatted(to));
+            throw new StartRefused(
+                    "subscription %s was renamed, and can never run again: use its new name".formatted(to));
         }
     }
 
@@ -139,9 +141,10 @@ public final class PatternMover {
             boolean isLost = histories.enrollment(name).isEmpty()
                     && (name.equals(from) || (!isRepeated && !histories.read(to).equals(Patterns.NONE)));
             if (isLost || new EventsIntoRows(one, admin, to).isCatchingUp(name)) {
-                throw new StartRefused(("subscription %s has yet to catch up on its earlier events. Let its executors run"
-                                + " until tailrace status shows no backlog, stop them, and repeat the command")
-                        .formatted(name));
+                throw new StartRefused(
+                        ("subscription %s has yet to catch up on its earlier events. Let its executors run"
+                                        + " until tailrace status shows no backlog, stop them, and repeat the command")
+                                .formatted(name));
             }
         }
         List<UUID> open = new PatternRows(one, from, Selection.all(pattern)).open();

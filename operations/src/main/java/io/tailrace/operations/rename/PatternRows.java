@@ -1,38 +1,39 @@
 package io.tailrace.operations.rename;
 
-import java.util.UUID;
 import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.postgres.SubscriptionStartTable;
 import io.tailrace.contract.event.StoredEvent;
-import io.tailrace.postgres.Sql;
-import java.util.Set;
-import java.sql.SQLException;
-import io.tailrace.operations.replay.Replay;
-import io.tailrace.contract.record.PauseKind;
-import java.util.OptionalInt;
-import java.util.Optional;
-import io.tailrace.operations.OperatorDatabase;
-import io.tailrace.operations.OperationFailedException;
-import java.util.Objects;
-import org.jspecify.annotations.Nullable;
-import io.tailrace.operations.NamedSql;
-import java.util.Map;
-import java.util.List;
-import io.tailrace.postgres.IndexPlans;
-import io.tailrace.operations.subscription.InboxRow;
-import io.tailrace.operations.subscription.InboxEventLoader;
 import io.tailrace.contract.header.HeaderName;
-import java.util.HashSet;
-import java.util.HashMap;
-import java.util.stream.Gatherers;
+import io.tailrace.contract.record.PauseKind;
+import io.tailrace.contract.record.Reason;
+import io.tailrace.operations.NamedSql;
+import io.tailrace.operations.OperationFailedException;
+import io.tailrace.operations.OperatorDatabase;
+import io.tailrace.operations.deadletter.DeadLetter;
 import io.tailrace.operations.deadletter.DeadLetterFilter;
 import io.tailrace.operations.replay.DeadLetterAdmin;
-import io.tailrace.postgres.CorrectionTable;
-import java.sql.Connection;
+import io.tailrace.operations.replay.Replay;
+import io.tailrace.operations.subscription.InboxEventLoader;
+import io.tailrace.operations.subscription.InboxRow;
 import io.tailrace.postgres.Commits;
+import io.tailrace.postgres.CorrectionTable;
+import io.tailrace.postgres.IndexPlans;
+import io.tailrace.postgres.Sql;
+import io.tailrace.postgres.SubscriptionStartTable;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.Set;
+import java.util.UUID;
 import java.util.stream.Collectors;
-import io.tailrace.operations.deadletter.DeadLetter;
-import io.tailrace.contract.record.Reason;
+import java.util.stream.Gatherers;
+import org.jspecify.annotations.Nullable;
+
 /**
  * The inbox rows, dead letters and pauses that one subscription has for some of its events. Each method can be interrupted
  * and repeated. Opens its clients for each call. Thread-safe.
@@ -124,11 +125,12 @@ record PatternRows(TailraceConfig config, String subscription, Selection selecti
         if (ids.isEmpty()) {
             return selected;
         }
-        String select = sql().fill(
-                        "SELECT " + InboxRow.COLUMNS + " FROM ${inbox} r WHERE subscription = ? AND event_id = ANY (?)");
+        String select = sql().fill("SELECT " + InboxRow.COLUMNS
+                + " FROM ${inbox} r WHERE subscription = ? AND event_id = ANY (?)");
         try (InboxEventLoader loader = new InboxEventLoader(config)) {
             for (List<UUID> batch : batches(ids, BATCH_EVENTS)) {
-                List<InboxRow> rows = Sql.list(connection, select, InboxRow::read, subscription, array(connection, batch));
+                List<InboxRow> rows =
+                        Sql.list(connection, select, InboxRow::read, subscription, array(connection, batch));
                 List<Optional<StoredEvent>> events = loader.load(connection, rows);
                 for (int i = 0; i < rows.size(); i++) {
                     OptionalInt version = events.get(i)
@@ -158,7 +160,9 @@ record PatternRows(TailraceConfig config, String subscription, Selection selecti
                 List<UUID> ids = page.stream()
                         .filter(row -> row.isOpen()
                                 ? open.contains(row.id())
-                                : Optional.ofNullable(row.name()).map(selection::mayTake).orElse(true))
+                                : Optional.ofNullable(row.name())
+                                        .map(selection::mayTake)
+                                        .orElse(true))
                         .map(Row::id)
                         .toList();
                 Sql.run(
@@ -192,7 +196,9 @@ record PatternRows(TailraceConfig config, String subscription, Selection selecti
         IndexPlans.force(connection);
         return Sql.list(
                 connection,
-                sql().with("comparison", comparison).with("batch_rows", BATCH_ROWS).fill(PAGE),
+                sql().with("comparison", comparison)
+                        .with("batch_rows", BATCH_ROWS)
+                        .fill(PAGE),
                 row -> new Row(row.getObject(1, UUID.class), row.getString(2), row.getBoolean(3)),
                 subscription,
                 from);
@@ -209,7 +215,11 @@ record PatternRows(TailraceConfig config, String subscription, Selection selecti
                 Sql.run(connection, sql().fill(CANCEL), subscription, array(connection, batch));
             }
             for (String name : paused(connection, PauseKind.MISSING)) {
-                Sql.run(connection, "DELETE FROM " + pauses() + " WHERE subscription = ? AND name = ?", subscription, name);
+                Sql.run(
+                        connection,
+                        "DELETE FROM " + pauses() + " WHERE subscription = ? AND name = ?",
+                        subscription,
+                        name);
             }
             return true;
         });

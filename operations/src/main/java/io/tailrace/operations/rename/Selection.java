@@ -1,13 +1,14 @@
 package io.tailrace.operations.rename;
 
-import java.util.stream.Stream;
+import io.tailrace.contract.header.HeaderName;
+import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.name.RowName;
 import io.tailrace.contract.route.RoutePattern;
-import java.util.OptionalInt;
-import java.util.List;
-import io.tailrace.contract.header.Headers;
-import io.tailrace.contract.header.HeaderName;
 import java.util.Collections;
+import java.util.List;
+import java.util.OptionalInt;
+import java.util.stream.Stream;
+
 /**
  * The events of one pattern, apart from those that other patterns take.
  *

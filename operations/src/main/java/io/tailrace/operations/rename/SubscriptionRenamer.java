@@ -1,28 +1,28 @@
 package io.tailrace.operations.rename;
 
-import io.tailrace.operations.OlderParts;
-import io.tailrace.contract.pattern.Patterns;
-import io.tailrace.schema.PatternTable;
-import io.tailrace.contract.pattern.PatternChange;
-import java.sql.Connection;
-import java.time.temporal.ChronoUnit;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.OperationsKey;
+import io.tailrace.contract.pattern.PatternChange;
+import io.tailrace.contract.pattern.Patterns;
 import io.tailrace.kafka.client.KafkaClients;
 import io.tailrace.kafka.offsets.SubscriptionRecords;
 import io.tailrace.kafka.subscription.Enrollments;
 import io.tailrace.kafka.topic.OperationsTopic;
 import io.tailrace.kafka.topic.RecordedSubscriptions;
+import io.tailrace.operations.OlderParts;
 import io.tailrace.operations.OperatorDatabase;
 import io.tailrace.operations.reconcile.Reconciliation;
 import io.tailrace.operations.rename.SubscriptionRows.Open;
 import io.tailrace.operations.replay.Replay;
 import io.tailrace.operations.subscription.SubscriptionCleaner;
 import io.tailrace.postgres.Commits;
+import io.tailrace.schema.PatternTable;
+import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Clock;
+import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -104,7 +104,7 @@ public final class SubscriptionRenamer {
         SubscriptionCleaner cleaner = new SubscriptionCleaner(config, from);
         try (Admin admin = KafkaClients.admin(config.kafka())) {
             config.eachSource().forEach(one -> HandOverChecks.requireStoppedAndPermitted(one, admin, from));
-            
+
             if (noted.isEmpty()) {
                 requireOnlyTheOldName(admin);
                 HandOverChecks.requireRowsOfWaitingEvents(config, from);
@@ -219,16 +219,18 @@ public final class SubscriptionRenamer {
     /** A release that renames a subscription may also give it a handler, whose events it has published while it waited. */
     private void openAwaitedPatterns(TailraceConfig one, Admin admin) {
         PatternHistories histories = new PatternHistories(one);
-        AwaitedPatterns further = AwaitedPatterns.of(to, histories.waits(), wait -> wait.other().equals(from))
+        AwaitedPatterns further = AwaitedPatterns.of(
+                        to, histories.waits(), wait -> wait.other().equals(from))
                 .beyond(histories.read(from).open());
         if (further.waits().isEmpty()) {
             return;
         }
         EventsIntoRows rows = new EventsIntoRows(one, admin, to);
         if (histories.enrollment(to).isEmpty() || rows.isCatchingUp(to)) {
-            progress.accept(("%1$s has yet to catch up, so its further patterns begin at its start. To fetch the events of"
-                            + " its wait, run then: tailrace reconcile --subscription %1$s --since %2$s")
-                    .formatted(to, further.waits().getFirst().since().truncatedTo(ChronoUnit.SECONDS)));
+            progress.accept(
+                    ("%1$s has yet to catch up, so its further patterns begin at its start. To fetch the events of"
+                                    + " its wait, run then: tailrace reconcile --subscription %1$s --since %2$s")
+                            .formatted(to, further.waits().getFirst().since().truncatedTo(ChronoUnit.SECONDS)));
             return;
         }
         histories.change(further::open);

@@ -144,8 +144,8 @@ final class DeadLetterConcerns {
         if (!others.isEmpty()) {
             concerns.add(ofChannel(channel, new DeadLetterSummary(others, letters.recent(), letters.isComplete())));
         }
-        setAside.forEach((name, count) -> concerns.add(setAside(channel, name, count, letters.isComplete())
-                .affecting(Math.min(count, letters.recent()))));
+        setAside.forEach((name, count) -> concerns.add(
+                setAside(channel, name, count, letters.isComplete()).affecting(Math.min(count, letters.recent()))));
         return concerns;
     }
 
@@ -157,7 +157,11 @@ final class DeadLetterConcerns {
                 new Target.DeadLetters(channel));
         return Concern.of(Kind.DEAD_LETTERS, title, Remedy.DEPLOY_OR_END.text())
                 .run(ShellText.commandLine(List.of(
-                        "dlq", "replay", "--channel=" + channel, "--name=" + name, "--reason=" + Reason.HANDLER_MISSING)))
+                        "dlq",
+                        "replay",
+                        "--channel=" + channel,
+                        "--name=" + name,
+                        "--reason=" + Reason.HANDLER_MISSING)))
                 .orRun(Remedy.endPattern(channel, name));
     }
 

@@ -1,8 +1,7 @@
 package io.tailrace.operations.status;
 
-import io.tailrace.contract.pattern.PatternWait;
-import io.tailrace.schema.PatternTable;
 import io.tailrace.contract.config.SourceConfig;
+import io.tailrace.contract.pattern.PatternWait;
 import io.tailrace.kafka.client.ReplicationCheck.TooFewBrokers;
 import io.tailrace.operations.deadletter.DeadLetterSummary;
 import io.tailrace.operations.inbound.InboundTopic;
@@ -11,6 +10,7 @@ import io.tailrace.operations.trace.WaitingKey;
 import io.tailrace.operations.verify.VerifyRecords;
 import io.tailrace.operations.work.PendingCommands;
 import io.tailrace.postgres.moved.MovedTableCheck;
+import io.tailrace.schema.PatternTable;
 import java.util.List;
 import java.util.Optional;
 
@@ -40,7 +40,8 @@ public interface Readings extends StallReadings {
         return fromDatabase(
                 source,
                 List.of("pattern waits"),
-                database -> database.call("reading the waits of subscriptions", new PatternTable(source.tables())::waits));
+                database ->
+                        database.call("reading the waits of subscriptions", new PatternTable(source.tables())::waits));
     }
 
     /** The topic settings under which Kafka removes records that a part needs, each with its remedy. */

@@ -1,12 +1,12 @@
 package io.tailrace.operations.status;
 
-import io.tailrace.contract.pattern.PatternWait;
 import io.tailrace.contract.Plural;
 import io.tailrace.contract.config.InboundConfig;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.history.Incident;
 import io.tailrace.contract.history.Reporter;
+import io.tailrace.contract.pattern.PatternWait;
 import io.tailrace.operations.deadletter.DeadLetterSummary;
 import io.tailrace.operations.history.History;
 import io.tailrace.operations.history.IncidentEntry;

@@ -1,13 +1,12 @@
 package io.tailrace.operations.subscription;
 
-import io.tailrace.contract.pattern.PatternWait;
-import io.tailrace.schema.PatternTable;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.OperationsKey;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.contract.pattern.PatternWait;
 import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.kafka.client.KafkaClients;
 import io.tailrace.kafka.client.KafkaErrors;
@@ -25,6 +24,7 @@ import io.tailrace.operations.replay.Replay;
 import io.tailrace.postgres.CorrectionTable;
 import io.tailrace.postgres.Sql;
 import io.tailrace.postgres.SubscriptionStartTable;
+import io.tailrace.schema.PatternTable;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;

@@ -96,9 +96,7 @@ public final class SubscriptionRerun {
             try (RawEventScan scan = new RawEventScan(config, taker)) {
                 List<Long> firsts = scan.startOffsets();
                 AtomicLong unseen = new AtomicLong(
-                        hasRecoveryWithheldEvents()
-                                ? rows.countScrubbed(taker, firsts, window, Optional.empty())
-                                : 0);
+                        hasRecoveryWithheldEvents() ? rows.countScrubbed(taker, firsts, window, Optional.empty()) : 0);
                 Set<UUID> scrubbed =
                         new CorrectionTable(config.source().tables()).scrubbedOf(connection, subscription.name());
                 long notRetained = rows.countExpired(firsts, window)

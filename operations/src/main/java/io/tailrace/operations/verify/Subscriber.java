@@ -81,8 +81,7 @@ record Subscriber(SubscriptionConfig config, Optional<Enrollment> enrollment) {
                     .flatMap(each -> each.spans().keySet().stream().flatMap(pattern -> each.spansOf(pattern).stream()))
                     .anyMatch(span -> hadBegun(span, passage.time(), isRetained));
         }
-        return spansOf(passage)
-                .anyMatch(span -> hadBegun(span, passage.committed() - DECLARATION_MILLIS, isRetained));
+        return spansOf(passage).anyMatch(span -> hadBegun(span, passage.committed() - DECLARATION_MILLIS, isRetained));
     }
 
     private static boolean hadBegun(Span span, long time, boolean isRetained) {
@@ -100,8 +99,7 @@ record Subscriber(SubscriptionConfig config, Optional<Enrollment> enrollment) {
     /** Returns the spans that match the event, and had not ended at its commit. */
     private Stream<Span> spansOf(Fact event) {
         return enrollment.stream()
-                .flatMap(each -> patternsOf(event)
-                        .flatMap(pattern -> each.spansOf(pattern).stream()))
+                .flatMap(each -> patternsOf(event).flatMap(pattern -> each.spansOf(pattern).stream()))
                 .filter(span -> span.until()
                         .filter(until -> until.toEpochMilli() < event.committed())
                         .isEmpty());

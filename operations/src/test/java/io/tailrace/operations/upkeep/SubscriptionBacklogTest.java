@@ -3,11 +3,11 @@ package io.tailrace.operations.upkeep;
 import static io.tailrace.operations.TableFixture.id;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.contract.pattern.Patterns;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
+import io.tailrace.contract.pattern.Patterns;
 import io.tailrace.contract.route.OnDeadLetter;
 import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.kafka.client.ClientSettings;

@@ -9,12 +9,12 @@ import static io.tailrace.operations.verify.Facts.STREAM;
 import static io.tailrace.operations.verify.Facts.UNTIL;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.contract.pattern.Patterns;
 import io.tailrace.contract.config.ConfigReader;
 import io.tailrace.contract.config.RoutesConfig;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.contract.pattern.Patterns;
 import io.tailrace.contract.route.OnDeadLetter;
 import io.tailrace.kafka.subscription.CatchUp;
 import io.tailrace.kafka.subscription.Enrollment;

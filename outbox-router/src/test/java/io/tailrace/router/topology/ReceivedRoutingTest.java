@@ -71,7 +71,8 @@ class ReceivedRoutingTest {
             Enrollment billing = new Enrollment(
                     "billing",
                     OnDeadLetter.AUTO,
-                    Map.of(SOLD, Enrollment.Span.ADDED), Patterns.NONE,
+                    Map.of(SOLD, Enrollment.Span.ADDED),
+                    Patterns.NONE,
                     true,
                     Optional.empty());
             driver.enrollments = Map.of(new Enrollments.Key("billing", "shop"), billing);

@@ -83,8 +83,8 @@ class RouterRedactionTest {
             Map<String, Enrollment.Span> spans =
                     Map.of("sales.refunded", Enrollment.Span.ADDED.endedAt(Instant.parse("2100-01-01T00:00:00Z")));
             driver.enrollments = Map.of(
-                            new Enrollments.Key("refunds", "shop"),
-                            new Enrollment("refunds", OnDeadLetter.AUTO, spans, Patterns.NONE, true, Optional.empty()));
+                    new Enrollments.Key("refunds", "shop"),
+                    new Enrollment("refunds", OnDeadLetter.AUTO, spans, Patterns.NONE, true, Optional.empty()));
             event(driver, "a", "sales.refunded", PAYLOAD_OF_A);
             event(driver, "b", "sales.order-placed", PAYLOAD_OF_A);
 

@@ -1,7 +1,5 @@
 package io.tailrace.cli.verbs.act;
 
-import io.tailrace.operations.rename.PatternMover;
-import org.jspecify.annotations.Nullable;
 import io.tailrace.cli.options.ConfigOption;
 import io.tailrace.cli.options.NameConverter;
 import io.tailrace.cli.options.ServerProbe;
@@ -11,8 +9,10 @@ import io.tailrace.cli.verbs.LoggedAction;
 import io.tailrace.cli.verbs.OperatorOptions;
 import io.tailrace.cli.verbs.Verb;
 import io.tailrace.contract.config.TailraceConfig;
+import io.tailrace.operations.rename.PatternMover;
 import io.tailrace.operations.rename.SubscriptionRenamer;
 import java.time.Clock;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -75,7 +75,8 @@ final class RenameVerb extends Verb.WithOutput {
         PatternMover.Result result;
         String outcome;
         try (LoggedAction log = new LoggedAction(spec, loadedConfig)) {
-            result = new PatternMover(loadedConfig, from, to, moved, Clock.systemUTC()).move(operator.toRequest(dryRun));
+            result =
+                    new PatternMover(loadedConfig, from, to, moved, Clock.systemUTC()).move(operator.toRequest(dryRun));
             outcome = result.wasDone() ? "already-moved" : dryRun ? "would-move" : "moved";
             log.complete(outcome);
         }

@@ -1,7 +1,5 @@
 package io.tailrace.cli.verbs.act;
 
-import io.tailrace.operations.rename.PatternEnder;
-import org.jspecify.annotations.Nullable;
 import io.tailrace.cli.options.ConfigOption;
 import io.tailrace.cli.options.NameConverter;
 import io.tailrace.cli.options.ServerProbe;
@@ -15,6 +13,7 @@ import io.tailrace.cli.verbs.TimeWindowOptions;
 import io.tailrace.cli.verbs.Verb;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.operations.TimeWindow;
+import io.tailrace.operations.rename.PatternEnder;
 import io.tailrace.operations.subscription.SubscriptionCleaner;
 import io.tailrace.operations.subscription.SubscriptionRerun;
 import io.tailrace.operations.subscription.SubscriptionRerun.Outcome;
@@ -22,6 +21,7 @@ import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;

@@ -1,10 +1,10 @@
 package io.tailrace.contract.pattern;
 
-import java.util.LinkedHashMap;
-import java.util.Map;
-import java.util.List;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
 
 /**
  * The reason for which a subscription does not take a pattern until an operator acts.
@@ -39,7 +39,8 @@ public record PatternWait(
 
     /** Whether the two differ at most in their beginnings. */
     public boolean hasSameCause(PatternWait wait) {
-        return equals(new PatternWait(wait.subscription, wait.pattern, wait.kind, wait.other, wait.otherPattern, since));
+        return equals(
+                new PatternWait(wait.subscription, wait.pattern, wait.kind, wait.other, wait.otherPattern, since));
     }
 
     /** Leaves out the waits whose remedy another one has, and those of a subscription that a move holds up anyway. */

@@ -2,19 +2,19 @@ package io.tailrace.contract.pattern;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import org.junit.jupiter.api.Test;
 import io.tailrace.contract.name.RowName;
-import java.util.Random;
-import org.junit.jupiter.params.ParameterizedTest;
-import java.util.List;
-import java.util.stream.IntStream;
-import java.time.Instant;
-import org.junit.jupiter.params.provider.CsvSource;
-import java.util.stream.Collectors;
-import java.util.Collections;
-import java.util.ArrayList;
 import io.tailrace.contract.pattern.PatternChange.Kind;
 import io.tailrace.contract.pattern.Patterns.Fate;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Random;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class PatternsTest {
 
@@ -45,8 +45,8 @@ class PatternsTest {
 
     @Test
     void anOpenPatternKeepsTheEventsOfAnEndedOne() {
-        Patterns history = new Patterns(List.of(
-                change("sales.*", 0, Kind.OPENED), change(PAID, 1, Kind.OPENED), change(PAID, 2, Kind.ENDED)));
+        Patterns history = new Patterns(
+                List.of(change("sales.*", 0, Kind.OPENED), change(PAID, 1, Kind.OPENED), change(PAID, 2, Kind.ENDED)));
 
         assertThat(history.fateOf(RowName.event(PAID).name().orElseThrow(), 1)).isEqualTo(Fate.OWED);
     }

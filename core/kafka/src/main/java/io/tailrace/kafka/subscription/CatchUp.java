@@ -1,16 +1,16 @@
 package io.tailrace.kafka.subscription;
 
-import io.tailrace.kafka.topic.TopicProvisioner;
 import io.tailrace.contract.config.TailraceConfig;
-import org.apache.kafka.common.IsolationLevel;
-import java.util.stream.IntStream;
 import io.tailrace.kafka.client.AdminCalls;
+import io.tailrace.kafka.topic.TopicProvisioner;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.OffsetSpec;
+import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.TopicPartition;
 
 /**
@@ -57,7 +57,10 @@ public record CatchUp(
                 .awaitTopicIds(List.of(stream))
                 .getOrDefault(stream, "");
         Map<TopicPartition, Long> ends = AdminCalls.listOffsets(
-                admin, AdminCalls.listPartitions(admin, List.of(stream)), OffsetSpec.latest(), IsolationLevel.READ_COMMITTED);
+                admin,
+                AdminCalls.listPartitions(admin, List.of(stream)),
+                OffsetSpec.latest(),
+                IsolationLevel.READ_COMMITTED);
         List<Long> start = IntStream.range(0, ends.size())
                 .mapToObj(partition -> ends.getOrDefault(new TopicPartition(stream, partition), 0L))
                 .toList();

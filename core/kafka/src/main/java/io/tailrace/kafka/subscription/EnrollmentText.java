@@ -40,7 +40,7 @@ final class EnrollmentText {
                 enrollment.address(),
                 enrollment.onDeadLetter().name(),
                 flag(enrollment.isConfirmed(), "confirmed")));
-        
+
         new TreeMap<>(enrollment.spans())
                 .forEach((pattern, span) -> lines.add(line(
                         "pattern",

@@ -109,8 +109,8 @@ public record OlderSubscriptions(TailraceConfig config, Admin admin) {
         TopicCatalog catalog = new TopicCatalog(config);
         int partitions = provisioner().topicIds(List.of(stream())).isEmpty()
                 ? groups.stream()
-                        .flatMap(group -> new OffsetCheckpoint(config, group)
-                                .progress(admin).partitions().keySet().stream())
+                        .flatMap(group ->
+                                new OffsetCheckpoint(config, group).progress(admin).partitions().keySet().stream())
                         .mapToInt(partition -> partition.partition() + 1)
                         .reduce(catalog.destinationPartitions(), Math::max)
                 : 1;

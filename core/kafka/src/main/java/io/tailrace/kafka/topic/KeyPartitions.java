@@ -192,8 +192,8 @@ public final class KeyPartitions {
         public GroupAssignment assign(Cluster cluster, GroupSubscription members) {
             Cluster used = withoutAddedPartitions(cluster, settings);
             String ofCommands = config(settings).topicNames().redelivery(Topics.COMMANDS);
-            Predicate<PartitionInfo> isApart =
-                    each -> each.topic().endsWith(".redelivery") && !each.topic().equals(ofCommands);
+            Predicate<PartitionInfo> isApart = each ->
+                    each.topic().endsWith(".redelivery") && !each.topic().equals(ofCommands);
             Map<String, List<TopicPartition>> merged = new HashMap<>();
             for (Predicate<PartitionInfo> part : List.of(isApart, isApart.negate())) {
                 super.assign(only(used, part), members)

@@ -72,8 +72,8 @@ public record RecordedRules(TailraceConfig config) {
         /** Returns the order after a deployment. Known rules that the order lacks, as those of 0.8, come first. */
         public List<String> orderEndingWith(RouterRules deployed) {
             String last = deployed.digest();
-            Stream<String> earlier =
-                    Stream.concat(known.stream().filter(each -> !order.contains(each)).sorted(), order.stream());
+            Stream<String> earlier = Stream.concat(
+                    known.stream().filter(each -> !order.contains(each)).sorted(), order.stream());
             return Stream.concat(earlier.filter(each -> !each.equals(last)), Stream.of(last))
                     .toList();
         }

@@ -2,16 +2,16 @@ package io.tailrace.kafka.subscription;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import org.junit.jupiter.api.Test;
-import io.tailrace.contract.pattern.Patterns;
 import io.tailrace.contract.pattern.PatternChange;
-import java.util.Optional;
-import io.tailrace.contract.route.OnDeadLetter;
-import java.util.Map;
-import java.util.List;
-import java.time.Instant;
 import io.tailrace.contract.pattern.PatternChange.Kind;
+import io.tailrace.contract.pattern.Patterns;
+import io.tailrace.contract.route.OnDeadLetter;
 import io.tailrace.kafka.subscription.Enrollment.Span;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
 
 /** Merges enrollments with the table of patterns, also those that an executor of release 0.8 has written. */
 class EnrollmentTest {

@@ -2,9 +2,9 @@ package io.tailrace.kafka.subscription;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.contract.pattern.Patterns;
-import io.tailrace.contract.pattern.PatternChange.Kind;
 import io.tailrace.contract.pattern.PatternChange;
+import io.tailrace.contract.pattern.PatternChange.Kind;
+import io.tailrace.contract.pattern.Patterns;
 import io.tailrace.contract.route.OnDeadLetter;
 import io.tailrace.kafka.subscription.Enrollment.Span;
 import java.time.Instant;
@@ -46,7 +46,8 @@ class EnrollmentTextTest {
                                 new Span(Optional.of(time), true, Optional.empty()),
                                 "stock.*",
                                 Span.ADDED.endedAt(time)),
- new Patterns(List.of(new PatternChange("sales.*", time, Kind.OPENED, true, List.of("crm", "shipping")))),
+                        new Patterns(List.of(
+                                new PatternChange("sales.*", time, Kind.OPENED, true, List.of("crm", "shipping")))),
                         true,
                         Optional.of(new CatchUp(
                                 CatchUp.Origin.RAW,
@@ -79,7 +80,14 @@ class EnrollmentTextTest {
                     "billing",
                     any(List.of(OnDeadLetter.values()), random),
                     spans,
- new Patterns(some(random).stream().map(pattern -> new PatternChange(pattern, time(random).orElse(Instant.EPOCH), any(List.of(Kind.values()), random), random.nextBoolean(), List.of("crm", "a-b").subList(0, random.nextInt(3)))).toList()),
+                    new Patterns(some(random).stream()
+                            .map(pattern -> new PatternChange(
+                                    pattern,
+                                    time(random).orElse(Instant.EPOCH),
+                                    any(List.of(Kind.values()), random),
+                                    random.nextBoolean(),
+                                    List.of("crm", "a-b").subList(0, random.nextInt(3))))
+                            .toList()),
                     random.nextBoolean(),
                     Optional.of(catchUp).filter(_ -> random.nextBoolean()));
 

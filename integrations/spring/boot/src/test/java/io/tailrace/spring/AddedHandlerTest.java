@@ -34,7 +34,8 @@ import org.springframework.transaction.support.TransactionTemplate;
 class AddedHandlerTest {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
     private static final int PAYMENTS = 20;
-    private static final String INSERT = "INSERT INTO tailrace.outbox (event_name, ordering_key) VALUES ('%s', 'order-1')";
+    private static final String INSERT =
+            "INSERT INTO tailrace.outbox (event_name, ordering_key) VALUES ('%s', 'order-1')";
 
     /** The handler of both releases. */
     public record Orders(List<String> handled) {

@@ -44,7 +44,9 @@ sealed interface Change {
             case Rename rename ->
                 "rename %s to %s%s"
                         .formatted(
-                                rename.from(), rename.to(), rename.gained().isEmpty() ? "" : " and add " + rename.gained());
+                                rename.from(),
+                                rename.to(),
+                                rename.gained().isEmpty() ? "" : " and add " + rename.gained());
             case Route route -> "route the events to topic " + route.topic();
         };
     }

@@ -140,7 +140,13 @@ final class Plan {
                 switch (change) {
                     case Change.Add add
                     when add.handler().beginning() == Beginning.START ->
-                        List.of(Fate.KEPT, Fate.ABORTED, Fate.ABORTED, Fate.ROLLED_BACK, Fate.ROLLED_BACK, Fate.WITHDRAWN);
+                        List.of(
+                                Fate.KEPT,
+                                Fate.ABORTED,
+                                Fate.ABORTED,
+                                Fate.ROLLED_BACK,
+                                Fate.ROLLED_BACK,
+                                Fate.WITHDRAWN);
                     // The old name can never run again, so a rename has no rollback.
                     case Change.Rename _ -> List.of(Fate.KEPT, Fate.KEPT, Fate.ABORTED);
                     case Change.Add _, Change.Remove _, Change.Move _, Change.Route _ ->

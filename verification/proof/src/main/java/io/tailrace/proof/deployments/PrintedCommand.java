@@ -16,10 +16,11 @@ import java.util.regex.Pattern;
  */
 record PrintedCommand(List<String> words, Map<String, String> options) {
 
-    private static final String VALUE = "(?:'[^'\\n]*'|\"[^\"\\n]*\"|<[^>\\n]*>|\\.\\.\\.|…|[\\w*](?:[\\w.:,*-]*[\\w*])?)";
+    private static final String VALUE =
+            "(?:'[^'\\n]*'|\"[^\"\\n]*\"|<[^>\\n]*>|\\.\\.\\.|…|[\\w*](?:[\\w.:,*-]*[\\w*])?)";
     private static final String OPTION = " (?:(--(?:all|dry-run|steps|strict))\\b|(--[a-z-]+)(?:[= ](" + VALUE + "))?)";
-    private static final Pattern COMMAND = Pattern.compile(
-            "tailrace (subscriptions rename %1$s %1$s|subscriptions forget %1$s|dlq replay)((?:%2$s)*)"
+    private static final Pattern COMMAND =
+            Pattern.compile("tailrace (subscriptions rename %1$s %1$s|subscriptions forget %1$s|dlq replay)((?:%2$s)*)"
                     .formatted(VALUE, OPTION));
 
     static List<PrintedCommand> allIn(String text) {

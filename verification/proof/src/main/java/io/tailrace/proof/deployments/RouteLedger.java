@@ -52,7 +52,8 @@ final class RouteLedger {
     void report(Findings findings, int until) {
         IntStream.range(0, until)
                 .filter(event -> !topicsByEvent.containsKey(event))
-                .forEach(event -> findings.violation(Findings.Violation.MISROUTED, "event %d is in no topic".formatted(event)));
+                .forEach(event ->
+                        findings.violation(Findings.Violation.MISROUTED, "event %d is in no topic".formatted(event)));
         topicsByEvent.forEach((event, topics) -> {
             List<Integer> right = rightTopics(event);
             if (topics.size() > 1 || !right.containsAll(topics)) {

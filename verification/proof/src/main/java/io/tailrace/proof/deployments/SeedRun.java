@@ -54,8 +54,7 @@ final class SeedRun {
         current = plan.first;
         effects = new EffectLedger(plan.events);
         routers = new Fleet(installation, "router", installation::startRouter, Health::isAvailable, Release::route);
-        executors = new Fleet(
-                installation, "executor", this::startExecutor, this::isExecutorUp, Release::handlers);
+        executors = new Fleet(installation, "executor", this::startExecutor, this::isExecutorUp, Release::handlers);
         operator = new Operator(installation, executors, effects);
     }
 
@@ -277,7 +276,8 @@ final class SeedRun {
     private void verify(Findings findings) {
         Installation.Output output = installation.run("verify", "--since", "1d");
         if (output.exitCode() != 0 || output.text().lines().noneMatch(line -> line.startsWith("Clean"))) {
-            findings.violation(Findings.Violation.VERIFY_NOT_CLEAN, output.text().strip());
+            findings.violation(
+                    Findings.Violation.VERIFY_NOT_CLEAN, output.text().strip());
         }
     }
 }

@@ -63,7 +63,8 @@ class LedgersTest {
     private String check(int from, int until, IntStream handled) {
         effects.owe(HANDLER, from);
         effects.demand(HANDLER, until);
-        effects.update(handled.mapToObj(event -> new Effect(1, "billing", event)).toList());
+        effects.update(
+                handled.mapToObj(event -> new Effect(1, "billing", event)).toList());
         effects.report(findings, EVENTS);
         return findings.summary();
     }

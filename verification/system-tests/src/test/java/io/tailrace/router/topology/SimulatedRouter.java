@@ -1,6 +1,5 @@
 package io.tailrace.router.topology;
 
-import io.tailrace.contract.pattern.Patterns;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tailrace.contract.config.ConfigReader;
 import io.tailrace.contract.config.RedactConfig;
@@ -12,6 +11,7 @@ import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.name.Namespace;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.contract.pattern.Patterns;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.ControlAction;
 import io.tailrace.contract.record.RecordKind;
@@ -75,13 +75,14 @@ public final class SimulatedRouter implements AutoCloseable {
 
     /** The routes alone decide whether a dead letter of the router stops its key. */
     private static final Map<Enrollments.Key, Enrollment> ENROLLED = Map.of(
-                    new Enrollments.Key(SUBSCRIPTION, "shop"),
-                    new Enrollment(
-                            SUBSCRIPTION,
-                            OnDeadLetter.CONTINUE,
-                            Map.of(SUBSCRIBED, Enrollment.Span.ADDED), Patterns.NONE,
-                            true,
-                            Optional.empty()));
+            new Enrollments.Key(SUBSCRIPTION, "shop"),
+            new Enrollment(
+                    SUBSCRIPTION,
+                    OnDeadLetter.CONTINUE,
+                    Map.of(SUBSCRIBED, Enrollment.Span.ADDED),
+                    Patterns.NONE,
+                    true,
+                    Optional.empty()));
 
     /** Kafka's default for {@code delete.retention.ms}. */
     private static final long DEFAULT_TOMBSTONE_MILLIS = Duration.ofDays(1).toMillis();

@@ -62,7 +62,8 @@ class FirstCatchUpTest {
 
     /** Takes the steps of an executor up to its first read. */
     private static void enrollWithoutReading(TailraceConfig config, Admin admin) {
-        String group = config.namespace().executorGroup("billing", config.source().name());
+        String group =
+                config.namespace().executorGroup("billing", config.source().name());
         SubscriptionOffsets offsets = new SubscriptionOffsets(
                 config,
                 group,

@@ -4,16 +4,17 @@ import static io.tailrace.system.guarantees.SubscribedShop.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.tailrace.executor.CommandExecutor;
+import io.tailrace.system.fixture.PipelineStage;
 import io.tailrace.system.fixture.TestApplication;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Tag;
+import io.tailrace.testkit.RealParts;
 import io.tailrace.testkit.Stack;
 import java.sql.SQLException;
-import io.tailrace.testkit.RealParts;
-import io.tailrace.system.fixture.PipelineStage;
-import io.tailrace.executor.CommandExecutor;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
 /** Deploys a handler in another subscription, and does what {@code status} prints. */
 @RealParts
 class MovedHandlerTest {
@@ -206,8 +207,9 @@ class MovedHandlerTest {
         shop.awaitHandled(1);
         CommandExecutor second = releases.start("mail " + PAID);
 
-        await().atMost(TIMEOUT).untilAsserted(() -> assertThat(shop.parts.run("status"))
-                .contains("Subscription mail", "subscriptions.mail.from: earliest"));
+        await().atMost(TIMEOUT)
+                .untilAsserted(() -> assertThat(shop.parts.run("status"))
+                        .contains("Subscription mail", "subscriptions.mail.from: earliest"));
 
         second.close();
         releases.start(settings -> settings.with("subscriptions.mail.from", "earliest"), "mail " + PAID);

@@ -4,23 +4,24 @@ import static io.tailrace.system.guarantees.SubscribedShop.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import java.util.function.UnaryOperator;
-import io.tailrace.contract.config.TailraceConfig;
-import io.tailrace.testkit.Stack;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import java.util.Set;
-import java.sql.SQLException;
-import io.tailrace.system.fixture.PipelineSettings;
-import java.util.Map;
-import java.util.HashSet;
-import java.util.HashMap;
-import io.tailrace.executor.handler.Handlers;
-import io.tailrace.executor.handler.EventHandler;
+import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.executor.CommandExecutor;
-import java.time.Clock;
-import io.tailrace.system.fixture.BillingHandler;
+import io.tailrace.executor.handler.EventHandler;
+import io.tailrace.executor.handler.Handlers;
 import io.tailrace.kafka.client.AdminCalls;
+import io.tailrace.system.fixture.BillingHandler;
+import io.tailrace.system.fixture.PipelineSettings;
+import io.tailrace.testkit.Stack;
+import java.sql.SQLException;
+import java.time.Clock;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.UnaryOperator;
 import org.apache.kafka.clients.admin.Admin;
+
 /** Starts and stops the releases of an application whose handlers alone declare its subscriptions. */
 final class Releases implements AutoCloseable {
 
@@ -42,15 +43,17 @@ final class Releases implements AutoCloseable {
         for (String handler : handlers) {
             String[] words = handler.split(" ", 2);
             subscriptions.add(words[0]);
-            all.add(EventHandler.of(words[0], words[1], Object.class, (_, event) -> new BillingHandler().handle(event)));
+            all.add(EventHandler.of(
+                    words[0], words[1], Object.class, (_, event) -> new BillingHandler().handle(event)));
         }
         CommandExecutor executor =
                 new CommandExecutor(shop.parts.config(file), all.build(), new SimpleMeterRegistry(), Clock.systemUTC());
         running.put(executor, subscriptions);
         executor.start();
-        await().atMost(TIMEOUT).untilAsserted(() -> assertThat(executor.health().isReady())
-                .as(executor.health().detail())
-                .isTrue());
+        await().atMost(TIMEOUT)
+                .untilAsserted(() -> assertThat(executor.health().isReady())
+                        .as(executor.health().detail())
+                        .isTrue());
         return executor;
     }
 
@@ -59,9 +62,13 @@ final class Releases implements AutoCloseable {
         running.keySet().forEach(CommandExecutor::close);
         TailraceConfig config = shop.parts.config();
         try (Admin admin = shop.stack.admin()) {
-            running.values().stream().flatMap(Set::stream).forEach(name -> await().atMost(TIMEOUT)
-                    .until(() -> AdminCalls.isKnownToBeIdle(
-                            admin, config.namespace().executorGroup(name, config.source().name()))));
+            running.values().stream()
+                    .flatMap(Set::stream)
+                    .forEach(name -> await().atMost(TIMEOUT)
+                            .until(() -> AdminCalls.isKnownToBeIdle(
+                                    admin,
+                                    config.namespace()
+                                            .executorGroup(name, config.source().name()))));
         }
         running.clear();
     }
@@ -75,7 +82,9 @@ final class Releases implements AutoCloseable {
 
     void assertClean() {
         await().atMost(TIMEOUT)
-                .until(() -> shop.app.queryLong("SELECT count(*) FROM tailrace.delivery WHERE status IN ('PENDING', 'DEAD')") == 0);
+                .until(() ->
+                        shop.app.queryLong("SELECT count(*) FROM tailrace.delivery WHERE status IN ('PENDING', 'DEAD')")
+                                == 0);
         assertThat(shop.parts.run("verify --since 1h")).contains("Clean");
     }
 

@@ -61,8 +61,11 @@ class SetAsideEventsTest {
         shop.publish(KEPT, 6);
         shop.awaitHandled(2, 4, 6);
         await().atMost(TIMEOUT)
-                .until(() ->
-                        shop.parts.deadLetters().list(BILLING, DeadLetterFilter.ALL).size() == 3 * KEYS);
+                .until(() -> shop.parts
+                                .deadLetters()
+                                .list(BILLING, DeadLetterFilter.ALL)
+                                .size()
+                        == 3 * KEYS);
         assertThat(shop.parts.run(SetAsideEventsTest::withBilling, "status", 0))
                 .contains(
                         "72 events of sales.shipped are set aside in billing",

@@ -79,8 +79,9 @@ final class SubscribedShop implements AutoCloseable {
             await().atMost(TIMEOUT)
                     .until(() -> admin.describeConsumerGroups(List.of(group)).all().get().values().stream()
                                     .flatMap(each -> each.members().stream())
-                                    .filter(member ->
-                                            !member.assignment().topicPartitions().isEmpty())
+                                    .filter(member -> !member.assignment()
+                                            .topicPartitions()
+                                            .isEmpty())
                                     .count()
                             == count);
         }
