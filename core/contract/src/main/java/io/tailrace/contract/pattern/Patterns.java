@@ -9,7 +9,7 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
-import java.util.SortedSet;
+import java.util.NavigableSet;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 
@@ -38,7 +38,7 @@ public record Patterns(List<PatternChange> changes) {
 
     /** @param changes of two with the same pattern and time, the first counts */
     public Patterns {
-        SortedSet<PatternChange> distinct = new TreeSet<>(ORDER);
+        NavigableSet<PatternChange> distinct = new TreeSet<>(ORDER);
         changes.forEach(distinct::add);
         changes = List.copyOf(distinct);
     }
@@ -56,7 +56,7 @@ public record Patterns(List<PatternChange> changes) {
 
     /** Returns the changes that the other history lacks. */
     public List<PatternChange> missingFrom(Patterns other) {
-        SortedSet<PatternChange> missing = new TreeSet<>(ORDER);
+        NavigableSet<PatternChange> missing = new TreeSet<>(ORDER);
         missing.addAll(changes);
         other.changes.forEach(missing::remove);
         return List.copyOf(missing);

@@ -134,7 +134,7 @@ class ChangedNameTest {
         awaitRunning(narrower, "invoicing");
     }
 
-    /** The old name has stopped before it could read, and the new name has other patterns and uses its fast path. */
+    /** The old name has stopped before it could read, and the new name has other patterns, whose fast path waits too. */
     @Test
     @Tag("long")
     void newNameFinishesTheCatchUp() throws Exception {
@@ -229,7 +229,7 @@ class ChangedNameTest {
                 Clock.systemUTC())) {
             assertThat(fastPath.dispatch(database, List.of(id)))
                     .extracting(FastPath.Dispatched::outcome)
-                    .containsExactly(FastPath.Outcome.HANDLED);
+                    .containsExactly(FastPath.Outcome.WAITING);
         }
     }
 
