@@ -376,7 +376,7 @@ class EventPipelineTest {
             billing.dispatch(beforeEnd, "bank.ended");
             billing.dispatch(beforeMove, "bank.moved");
             billing.await(beforeEnd, "CANCELLED");
-            billing.await(beforeMove, "PENDING turn=3 attempts=0 hold=bank.moved");
+            billing.await(beforeMove, "CANCELLED");
             assertThat(billing.seen).isEmpty();
         }
     }

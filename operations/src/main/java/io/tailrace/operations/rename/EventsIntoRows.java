@@ -1,11 +1,11 @@
 package io.tailrace.operations.rename;
 
+import java.util.function.Predicate;
 import io.tailrace.contract.config.SubscriptionConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.Bytes;
-import io.tailrace.contract.route.RoutePattern;
 import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.kafka.client.KafkaHeaders;
 import io.tailrace.kafka.offsets.OffsetCheckpoint;
@@ -84,11 +84,11 @@ record EventsIntoRows(TailraceConfig config, Admin admin, String subscription) {
     }
 
     void addOwnUnread(Map<TopicPartition, Long> ends) {
-        addUnread(subscription, Selection.all(RoutePattern.ALL), ends);
+        addUnread(subscription, _ -> true, ends);
     }
 
     /** Adds the selected events that the stream has for a reader, beyond that reader's offsets. */
-    void addUnread(String reader, Selection selection, Map<TopicPartition, Long> ends) {
+    void addUnread(String reader, Predicate<Headers> isSelected, Map<TopicPartition, Long> ends) {
         UnreadEvents unread = UnreadEvents.of(
                 admin, config, reader, new Enrollments(config).read(reader).orElseThrow());
         Map<TopicPartition, Long> from =
@@ -107,7 +107,7 @@ record EventsIntoRows(TailraceConfig config, Admin admin, String subscription) {
                                                 .filter(unread::takes)
                                                 .map(record -> KafkaHeaders.fromKafka(record.headers()))
                                                 .filter(headers ->
-                                                        selection.takes(headers) && !isSkipped(reader, headers))
+                                                        isSelected.test(headers) && !isSkipped(reader, headers))
                                                 .flatMap(headers -> rowOf(headers, partitions).stream())
                                                 .toList()))
                         .throwIfTimedOut();

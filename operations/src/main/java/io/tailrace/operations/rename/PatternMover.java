@@ -1,5 +1,6 @@
 package io.tailrace.operations.rename;
 
+import io.tailrace.contract.route.OnDeadLetter;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.pattern.PatternChange;
@@ -138,8 +139,10 @@ public final class PatternMover {
                 });
         requireStopped(one, admin);
         for (String name : List.of(from, to)) {
-            boolean isLost = histories.enrollment(name).isEmpty()
-                    && (name.equals(from) || (!isRepeated && !histories.read(to).equals(Patterns.NONE)));
+            // A move that a restore has undone is repeated even if the old subscription has been forgotten since.
+            boolean isLost = !isRepeated
+                    && histories.enrollment(name).isEmpty()
+                    && !histories.read(name).equals(Patterns.NONE);
             if (isLost || new EventsIntoRows(one, admin, to).isCatchingUp(name)) {
                 throw new StartRefused(
                         ("subscription %s has yet to catch up on its earlier events. Let its executors run"
@@ -201,7 +204,7 @@ public final class PatternMover {
     private Enrollment firstEnrollment(TailraceConfig one, Admin admin, PatternHistories histories) {
         return new Enrollment(
                 to,
-                histories.enrollment(from).orElseThrow().onDeadLetter(),
+                histories.enrollment(from).map(Enrollment::onDeadLetter).orElse(OnDeadLetter.AUTO),
                 Map.of(),
                 Patterns.NONE,
                 false,
@@ -209,13 +212,21 @@ public final class PatternMover {
     }
 
     private void handOverEvents(TailraceConfig one, Admin admin, AwaitedPatterns further) {
+        PatternHistories histories = new PatternHistories(one);
         EventsIntoRows rows = new EventsIntoRows(one, admin, to);
-        // Comes first, so that no copy marks an event as finished that the new subscription owes by another pattern.
-        rows.addOwnUnread(rows.streamEnds());
+        // What the new subscription owes by its other patterns comes first, so that no copy marks it as finished. Its unread
+        // records of this pattern come last, because the old subscription has finished those of an earlier move from here.
+        List<Selection> others = histories.read(to).open().stream()
+                .filter(each -> !each.equals(pattern) && !further.patterns().contains(each))
+                .map(Selection::all)
+                .toList();
+        rows.addUnread(to, event -> others.stream().anyMatch(each -> each.takes(event)), rows.streamEnds());
         new PatternRows(one, from, Selection.all(pattern)).copyTo(to);
         further.fetch(rows);
         Map<TopicPartition, Long> ends = rows.streamEnds();
-        rows.addUnread(from, Selection.all(pattern), ends);
+        if (histories.enrollment(from).isPresent()) {
+            rows.addUnread(from, Selection.all(pattern)::takes, ends);
+        }
         rows.addOwnUnread(ends);
     }
 }

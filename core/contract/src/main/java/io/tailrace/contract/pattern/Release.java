@@ -87,9 +87,14 @@ public record Release(TailraceConfig config, List<String> handled) {
         }
 
         List<PatternWait> obstaclesTo(String pattern) {
-            Optional<String> holder = holderOf(pattern).filter(other -> !declares(other, pattern));
-            if (holder.isPresent()) {
-                return List.of(waitFor(pattern, Kind.MOVED_AWAY, holder.get(), pattern));
+            for (String moved : own().all()) {
+                // A part of a moved wildcard may be a handler that has stayed, whose events went along.
+                boolean isConcerned = moved.equals(pattern)
+                        || (RoutePattern.covers(List.of(moved), List.of(pattern)) && !release.statesFrom(name));
+                Optional<String> holder = holderOf(moved).filter(other -> isConcerned && !declares(other, moved));
+                if (holder.isPresent()) {
+                    return List.of(waitFor(pattern, Kind.MOVED_AWAY, holder.get(), moved));
+                }
             }
             List<PatternWait> waits = new ArrayList<>();
             // A pattern that an open one covers brings no further event.

@@ -122,10 +122,16 @@ class MovedHandlerTest {
         releases.stopAll();
         shop.publish(PAID, 3);
         shop.parts.run(MOVE);
-        shop.parts.run("subscriptions forget billing");
         releases.start("mail " + PAID, "mail " + PLACED);
         shop.publish(PAID, 4);
         shop.awaitHandled(1, 2, 3, 4);
+
+        // The old subscription has not run since, and so has yet to read the third events.
+        releases.stopAll();
+        shop.parts.run(MOVE_BACK);
+        releases.start("billing " + PAID, "mail " + PLACED);
+        shop.publish(PAID, 5);
+        shop.awaitHandled(1, 2, 3, 4, 5);
     }
 
     /** The new release publishes the added handler's events while it waits for the rename. */
@@ -146,6 +152,28 @@ class MovedHandlerTest {
         shop.parts.run(rename);
         shop.publish(PAID, 5);
         shop.awaitHandled(1, 2, 3, 4, 5);
+        releases.assertClean();
+    }
+
+    @Test
+    @Tag("long")
+    void oneNameMovesOutOfAWildcard() throws Exception {
+        releases.start("billing sales.*");
+        shop.publish(PAID, 1);
+        shop.awaitHandled(1);
+        releases.start(AFTER);
+        String move = releases.awaitAdvice("subscriptions rename billing mail --pattern 'sales.*'");
+        releases.stopAll();
+        shop.publish(PAID, 2);
+        shop.parts.run(move);
+
+        releases.start(AFTER);
+        shop.awaitHandled(1, 2);
+        shop.publish(PLACED, 3);
+        shop.awaitHandled(1, 2, 3);
+        shop.parts.run("subscriptions forget mail --pattern sales.*");
+        shop.publish(PAID, 4);
+        shop.awaitHandled(1, 2, 3, 4);
         releases.assertClean();
     }
 
