@@ -59,7 +59,7 @@ class PatternsTest {
                     .mapToObj(second -> change(
                             random.nextBoolean() ? PAID : "sales.*",
                             second,
-                            Kind.values()[random.nextInt(Kind.values().length)]))
+                            List.of(Kind.values()).get(random.nextInt(Kind.values().length))))
                     .collect(Collectors.toCollection(ArrayList::new));
             Patterns whole = new Patterns(all);
             Collections.shuffle(all, random);
