@@ -1,5 +1,8 @@
 package io.tailrace.executor;
 
+import io.tailrace.postgres.Sessions;
+import io.tailrace.postgres.SessionPurpose;
+import java.util.Optional;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.ConfigReader;
 import io.tailrace.contract.config.TailraceConfig;
@@ -49,7 +52,7 @@ public final class DeclaredSettings {
         try {
             config = apply(configured, handlers);
         } catch (StartRefused refusedByEachExecutor) {
-            return new PatternDeclaration(new Release(configured, List.of()), List.of(), runsExecutor);
+            return new PatternDeclaration(new Release(configured, List.of()), List.of(), runsExecutor, Optional.empty());
         }
         Set<String> handled = new TreeSet<>(handlers.events().subscriptions());
         if (runsExecutor) {
@@ -61,7 +64,10 @@ public final class DeclaredSettings {
                         .filter(name ->
                                 runsExecutor || !configured.subscriptionNames().contains(name))
                         .toList(),
-                runsExecutor);
+                runsExecutor,
+                runsExecutor
+                        ? Optional.of(Sessions.of(config.sources().getFirst(), SessionPurpose.UPKEEP).dataSource())
+                        : Optional.empty());
     }
 
     /**

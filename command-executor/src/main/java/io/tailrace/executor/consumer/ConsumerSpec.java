@@ -58,7 +58,7 @@ public record ConsumerSpec(
 
     /** Returns settings whose client id has this text before its suffix. */
     public ConsumerSpec announcing(String text) {
-        return new ConsumerSpec(group, topics, decoder, topicIdHashes, text + clientIdSuffix, ends);
+        return new ConsumerSpec(group, topics, decoder, topicIdHashes, text + clientIdSuffix, ends, owesOnlyRetained);
     }
 
     /** A configured {@code client.id} is only the start, because the group's members know each other by the suffix. */

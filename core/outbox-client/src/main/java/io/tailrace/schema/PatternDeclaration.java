@@ -1,5 +1,6 @@
 package io.tailrace.schema;
 
+import javax.sql.DataSource;
 import io.tailrace.contract.route.RoutePattern;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.name.TableNames;
@@ -23,8 +24,10 @@ import java.util.stream.Collectors;
  *
  * @param subscriptions those for which this process speaks
  * @param runsExecutor whether the subscriptions also run in this process
+ * @param executorLogin stands in for an application's connection whose role is narrower than that of its executor
  */
-public record PatternDeclaration(Release release, List<String> subscriptions, boolean runsExecutor) {
+public record PatternDeclaration(
+        Release release, List<String> subscriptions, boolean runsExecutor, Optional<DataSource> executorLogin) {
 
     private static final System.Logger LOG = System.getLogger(PatternDeclaration.class.getName());
     private static final String INSUFFICIENT_PRIVILEGE = "42501";
@@ -57,9 +60,16 @@ public record PatternDeclaration(Release release, List<String> subscriptions, bo
             return !runsExecutor;
         }
         Rights rights = found.get();
-        // An application's DataSource may have a narrower role than its executor.
         boolean isExecutor = runsExecutor && rights.updatesInbox();
         Map<String, Map<String, Kind>> added = added(connection, rights, isExecutor);
+        if (!added.isEmpty() && !isExecutor && executorLogin.isPresent()) {
+            try (Connection executor = executorLogin.get().getConnection()) {
+                executor.setAutoCommit(false);
+                boolean isDeclared = new PatternDeclaration(release, subscriptions, true, Optional.empty()).declare(executor);
+                executor.commit();
+                return isDeclared;
+            }
+        }
         PatternTable table = new PatternTable(tables());
         try {
             for (Map.Entry<String, Map<String, Kind>> each : added.entrySet()) {

@@ -1,5 +1,7 @@
 package io.tailrace.kafka.topic;
 
+import java.util.TreeMap;
+import java.util.regex.MatchResult;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Bytes;
@@ -177,6 +179,8 @@ public final class KeyPartitions {
      * members of the last release use.
      */
     public static final class OriginalCountStickyAssignor extends CooperativeStickyAssignor implements Configurable {
+        private static final Pattern HANDLER_SET = Pattern.compile("-handlers-[0-9a-f]{8}");
+
         private Map<String, ?> settings = Map.of();
 
         @Override
@@ -195,15 +199,53 @@ public final class KeyPartitions {
             Predicate<PartitionInfo> isApart = each ->
                     each.topic().endsWith(".redelivery") && !each.topic().equals(ofCommands);
             Map<String, List<TopicPartition>> merged = new HashMap<>();
-            for (Predicate<PartitionInfo> part : List.of(isApart, isApart.negate())) {
-                super.assign(only(used, part), members)
-                        .groupAssignment()
-                        .forEach((member, share) -> merged.computeIfAbsent(member, _ -> new ArrayList<>())
-                                .addAll(share.partitions()));
-            }
+            members.groupSubscription().keySet().forEach(member -> merged.put(member, new ArrayList<>()));
+            super.assign(only(used, isApart.negate()), members)
+                    .groupAssignment()
+                    .forEach((member, share) -> merged.computeIfAbsent(member, _ -> new ArrayList<>())
+                            .addAll(share.partitions()));
+            Cluster apart = only(used, isApart);
+            Map<String, Subscription> others = new HashMap<>(members.groupSubscription());
+            Map<String, Subscription> takers = ofEachHandlerSet(others, apart);
+            others.keySet().removeAll(takers.keySet());
+            // The protocol lets a partition change hands only after its owner has given it up, which causes another rebalance.
+            Set<TopicPartition> owned = others.values().stream()
+                    .flatMap(other -> other.ownedPartitions().stream())
+                    .collect(Collectors.toSet());
+            super.assign(apart, new GroupSubscription(takers))
+                    .groupAssignment()
+                    .forEach((member, share) -> share.partitions().stream()
+                            .filter(partition -> !owned.contains(partition))
+                            .forEach(merged.computeIfAbsent(member, _ -> new ArrayList<>())::add));
             Map<String, Assignment> assignments = new HashMap<>();
             merged.forEach((member, partitions) -> assignments.put(member, new Assignment(partitions)));
             return new GroupAssignment(assignments);
+        }
+
+        /**
+         * Returns no more members than there are partitions, taken in turn from each set of handlers, so that a canary
+         * among many old executors gets one. A member's id begins with its client id, which names its handlers.
+         */
+        private static Map<String, Subscription> ofEachHandlerSet(Map<String, Subscription> members, Cluster apart) {
+            Map<String, List<String>> bySet = members.keySet().stream()
+                    .sorted()
+                    .collect(Collectors.groupingBy(member -> HANDLER_SET.matcher(member).results()
+                            .map(MatchResult::group)
+                            .findFirst()
+                            .orElse("")));
+            int partitions = apart.topics().stream()
+                    .filter(topic -> members.values().stream().anyMatch(each -> each.topics().contains(topic)))
+                    .mapToInt(apart::partitionCountForTopic)
+                    .sum();
+            if (bySet.size() == 1 || partitions == 0) {
+                return Map.copyOf(members);
+            }
+            Map<String, Integer> turns = new TreeMap<>();
+            bySet.values().forEach(set -> set.forEach(member -> turns.put(member, set.indexOf(member))));
+            return turns.entrySet().stream()
+                    .sorted(Map.Entry.comparingByValue())
+                    .limit(partitions)
+                    .collect(Collectors.toMap(Map.Entry::getKey, turn -> Objects.requireNonNull(members.get(turn.getKey()))));
         }
     }
 

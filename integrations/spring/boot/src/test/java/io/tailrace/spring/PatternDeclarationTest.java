@@ -76,6 +76,16 @@ class PatternDeclarationTest {
     }
 
     @Test
+    void applicationWithAnExecutorDeclaresUnderThatLogin() throws SQLException {
+        open("billing", "sales.placed");
+
+        web().withPropertyValues("tailrace.parts=executor", "tailrace.source.user=postgres")
+                .run(context -> assertThat(context).hasNotFailed());
+
+        assertThat(stored()).containsExactly("billing sales.placed {}", "billing sales.paid {}");
+    }
+
+    @Test
     void needsNoGrantWithNothingToDeclare() throws SQLException {
         // The subscription is new.
         assertStartsWithoutDeclaring(web());
@@ -94,6 +104,11 @@ class PatternDeclarationTest {
         assertStartsWithoutDeclaring(web().withBean(Mail.class));
 
         open("billing", "sales.paid");
+        assertStartsWithoutDeclaring(web());
+
+        // Only the executors' file has a wildcard in its events.
+        stack.execute("TRUNCATE tailrace.subscription_pattern");
+        open("billing", "sales.*");
         assertStartsWithoutDeclaring(web());
     }
 

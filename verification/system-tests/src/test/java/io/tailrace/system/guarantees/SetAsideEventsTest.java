@@ -84,9 +84,13 @@ class SetAsideEventsTest {
 
     @Test
     void executorsThatEachLackAHandlerOfTheOtherRunAllEventsInOrder() throws Exception {
-        shop.deploy(KEPT, "sales.returned");
+        // As many old executors as the redelivery topic has partitions, and then a canary.
+        for (int old = 1; old <= 3; old++) {
+            shop.deploy(KEPT, "sales.returned");
+        }
+        shop.awaitExecutorsWithPartitions(3);
         shop.deploy(KEPT, ADDED);
-        shop.awaitExecutorsWithPartitions(2);
+        shop.awaitExecutorsWithPartitions(4);
 
         shop.publish(ADDED, 1);
         shop.publish("sales.returned", 2);
