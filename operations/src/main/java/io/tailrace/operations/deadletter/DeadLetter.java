@@ -8,7 +8,7 @@ import io.tailrace.contract.record.FailureStage;
 import io.tailrace.contract.record.PayloadForm;
 import io.tailrace.contract.record.Place;
 import io.tailrace.contract.record.Reason;
-import io.tailrace.contract.record.SetAside;
+import io.tailrace.contract.header.SetAside;
 import io.tailrace.kafka.deadletter.DeadLetterIds;
 import io.tailrace.kafka.read.CompactedTopicReader.LatestRecord;
 import io.tailrace.operations.OperatorDatabase;

@@ -1,5 +1,6 @@
 package io.tailrace.operations.deadletter;
 
+import io.tailrace.contract.record.ControlAction;
 import io.tailrace.contract.header.Received;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Reason;
@@ -85,8 +86,8 @@ public enum Remedy {
 
     /** The command that ends the pattern which takes an event, for {@link #DEPLOY_OR_END}. */
     public static String endPattern(String subscription, String eventName) {
-        return ShellText.commandLine(
-                List.of("subscriptions", "forget", subscription, "--pattern=" + eventName, "--why=handler-removed"));
+        return ShellText.commandLine(List.of(
+                "subscriptions", ControlAction.FORGET.text(), subscription, "--pattern=" + eventName, "--why=handler-removed"));
     }
 
     /** Whether a replay cannot help. */

@@ -5,7 +5,7 @@ import io.tailrace.contract.failure.FailureKind;
 import io.tailrace.contract.failure.SqlStates;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.name.Topics;
-import io.tailrace.contract.record.SetAside;
+import io.tailrace.contract.header.SetAside;
 import io.tailrace.operations.NamedSql;
 import io.tailrace.operations.progress.EngineProgress.ReadHorizon;
 import io.tailrace.postgres.Sql;

@@ -8,7 +8,7 @@ import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.RecordKind;
-import io.tailrace.contract.record.SetAside;
+import io.tailrace.contract.header.SetAside;
 import io.tailrace.contract.route.RoutePattern;
 import io.tailrace.kafka.client.AdminCalls;
 import io.tailrace.kafka.client.KafkaClients;

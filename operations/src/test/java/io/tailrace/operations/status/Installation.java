@@ -1,5 +1,6 @@
 package io.tailrace.operations.status;
 
+import io.tailrace.contract.pattern.PatternWait;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
@@ -116,6 +117,11 @@ final class Installation implements Readings {
     @Override
     public Reading<List<ScheduleInfo>> stalledSchedules(SourceConfig source) {
         return read("schedules", schedules);
+    }
+
+    @Override
+    public Reading<List<PatternWait>> patternWaits(SourceConfig source) {
+        return read("patternWaits", List.of());
     }
 
     @Override

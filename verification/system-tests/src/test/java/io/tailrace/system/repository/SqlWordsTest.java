@@ -2,6 +2,7 @@ package io.tailrace.system.repository;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tailrace.engine.mapping.TakerLabeler;
 import io.tailrace.contract.record.ControlAction;
 import io.tailrace.contract.record.PauseKind;
 import io.tailrace.contract.redact.DeclaredSecret;
@@ -39,7 +40,7 @@ class SqlWordsTest {
     void functionsWriteMessagesWithTheEnginesPrefixes() throws IOException {
         assertThat(literals("write_message\\(([^,]*),"))
                 .containsExactlyInAnyOrder(
-                        ChangeMapper.CONTROL_PREFIX, ChangeMapper.OUTBOX_PREFIX, SecretLabeler.PREFIX);
+                        ChangeMapper.CONTROL_PREFIX, ChangeMapper.OUTBOX_PREFIX, SecretLabeler.PREFIX, TakerLabeler.PREFIX);
     }
 
     @Test

@@ -1,7 +1,6 @@
-package io.tailrace.contract.record;
+package io.tailrace.contract.header;
 
-import io.tailrace.contract.header.HeaderName;
-import io.tailrace.contract.header.Headers;
+import io.tailrace.contract.record.Reason;
 
 /**
  * Tells an event that was set aside from other {@link Reason#HANDLER_MISSING} dead letters. Such an event has no handler in
