@@ -1,18 +1,18 @@
 package io.tailrace.executor;
 
-import io.tailrace.postgres.Sessions;
-import io.tailrace.postgres.SessionPurpose;
-import java.util.Optional;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.ConfigReader;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.pattern.Release;
 import io.tailrace.executor.handler.Handlers;
+import io.tailrace.postgres.SessionPurpose;
+import io.tailrace.postgres.Sessions;
 import io.tailrace.schema.PatternDeclaration;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 
@@ -52,7 +52,8 @@ public final class DeclaredSettings {
         try {
             config = apply(configured, handlers);
         } catch (StartRefused refusedByEachExecutor) {
-            return new PatternDeclaration(new Release(configured, List.of()), List.of(), runsExecutor, Optional.empty());
+            return new PatternDeclaration(
+                    new Release(configured, List.of()), List.of(), runsExecutor, Optional.empty());
         }
         Set<String> handled = new TreeSet<>(handlers.events().subscriptions());
         if (runsExecutor) {
@@ -66,7 +67,8 @@ public final class DeclaredSettings {
                         .toList(),
                 runsExecutor,
                 runsExecutor
-                        ? Optional.of(Sessions.of(config.sources().getFirst(), SessionPurpose.UPKEEP).dataSource())
+                        ? Optional.of(Sessions.of(config.sources().getFirst(), SessionPurpose.UPKEEP)
+                                .dataSource())
                         : Optional.empty());
     }
 

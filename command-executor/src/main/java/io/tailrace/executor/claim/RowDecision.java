@@ -1,7 +1,7 @@
 package io.tailrace.executor.claim;
 
-import io.tailrace.contract.record.Reason;
 import io.tailrace.contract.header.SetAside;
+import io.tailrace.contract.record.Reason;
 import io.tailrace.contract.retry.ErrorDetails;
 import io.tailrace.executor.handler.CommandHandler;
 import io.tailrace.executor.metrics.ExecutorMetrics.BackoffReason;

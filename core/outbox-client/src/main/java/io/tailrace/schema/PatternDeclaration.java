@@ -1,13 +1,12 @@
 package io.tailrace.schema;
 
-import javax.sql.DataSource;
-import io.tailrace.contract.route.RoutePattern;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.pattern.PatternChange.Kind;
 import io.tailrace.contract.pattern.PatternWait;
 import io.tailrace.contract.pattern.Patterns;
 import io.tailrace.contract.pattern.Release;
+import io.tailrace.contract.route.RoutePattern;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Instant;
@@ -17,6 +16,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import javax.sql.DataSource;
 
 /**
  * Opens the patterns that a release adds to existing subscriptions, in the database alone. New subscriptions and waits are
@@ -65,7 +65,8 @@ public record PatternDeclaration(
         if (!added.isEmpty() && !isExecutor && executorLogin.isPresent()) {
             try (Connection executor = executorLogin.get().getConnection()) {
                 executor.setAutoCommit(false);
-                boolean isDeclared = new PatternDeclaration(release, subscriptions, true, Optional.empty()).declare(executor);
+                boolean isDeclared =
+                        new PatternDeclaration(release, subscriptions, true, Optional.empty()).declare(executor);
                 executor.commit();
                 return isDeclared;
             }
@@ -107,7 +108,8 @@ public record PatternDeclaration(
                 Map<String, Kind> opens = new TreeMap<>(
                         release.plan(name, known, waits, Instant.EPOCH).opens());
                 opens.values().removeIf(kind -> kind == Kind.RECEIVED && !isExecutor);
-                // The executors' file may have a wildcard in its events, and a pattern under it brings no further event.
+                // The executors' file may have a wildcard in its events, and a pattern under it brings no further
+                // event.
                 List<String> open = known.getOrDefault(name, Patterns.NONE).open();
                 opens.keySet().removeIf(pattern -> !isExecutor && RoutePattern.covers(open, List.of(pattern)));
                 // A review has seen a subscription that only Kafka knows, so only a review can end that wait.

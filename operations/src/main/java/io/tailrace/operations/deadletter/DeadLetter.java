@@ -2,13 +2,13 @@ package io.tailrace.operations.deadletter;
 
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
+import io.tailrace.contract.header.SetAside;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.FailureStage;
 import io.tailrace.contract.record.PayloadForm;
 import io.tailrace.contract.record.Place;
 import io.tailrace.contract.record.Reason;
-import io.tailrace.contract.header.SetAside;
 import io.tailrace.kafka.deadletter.DeadLetterIds;
 import io.tailrace.kafka.read.CompactedTopicReader.LatestRecord;
 import io.tailrace.operations.OperatorDatabase;

@@ -1,8 +1,8 @@
 package io.tailrace.operations.deadletter;
 
-import io.tailrace.contract.record.ControlAction;
 import io.tailrace.contract.header.Received;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.contract.record.ControlAction;
 import io.tailrace.contract.record.Reason;
 import io.tailrace.operations.RowState;
 import io.tailrace.operations.ShellText;
@@ -87,7 +87,11 @@ public enum Remedy {
     /** The command that ends the pattern which takes an event, for {@link #DEPLOY_OR_END}. */
     public static String endPattern(String subscription, String eventName) {
         return ShellText.commandLine(List.of(
-                "subscriptions", ControlAction.FORGET.text(), subscription, "--pattern=" + eventName, "--why=handler-removed"));
+                "subscriptions",
+                ControlAction.FORGET.text(),
+                subscription,
+                "--pattern=" + eventName,
+                "--why=handler-removed"));
     }
 
     /** Whether a replay cannot help. */

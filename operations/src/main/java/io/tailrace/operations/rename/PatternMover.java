@@ -1,11 +1,11 @@
 package io.tailrace.operations.rename;
 
-import io.tailrace.contract.route.OnDeadLetter;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.pattern.PatternChange;
 import io.tailrace.contract.pattern.PatternWait;
 import io.tailrace.contract.pattern.Patterns;
+import io.tailrace.contract.route.OnDeadLetter;
 import io.tailrace.kafka.client.KafkaClients;
 import io.tailrace.kafka.subscription.CatchUp;
 import io.tailrace.kafka.subscription.Enrollment;
@@ -214,8 +214,10 @@ public final class PatternMover {
     private void handOverEvents(TailraceConfig one, Admin admin, AwaitedPatterns further) {
         PatternHistories histories = new PatternHistories(one);
         EventsIntoRows rows = new EventsIntoRows(one, admin, to);
-        // What the new subscription owes by its other patterns comes first, so that no copy marks it as finished. Its unread
-        // records of this pattern come last, because the old subscription has finished those of an earlier move from here.
+        // What the new subscription owes by its other patterns comes first, so that no copy marks it as finished. Its
+        // unread
+        // records of this pattern come last, because the old subscription has finished those of an earlier move from
+        // here.
         List<Selection> others = histories.read(to).open().stream()
                 .filter(each -> !each.equals(pattern) && !further.patterns().contains(each))
                 .map(Selection::all)

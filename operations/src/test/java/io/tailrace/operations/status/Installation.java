@@ -1,9 +1,9 @@
 package io.tailrace.operations.status;
 
-import io.tailrace.contract.pattern.PatternWait;
 import io.tailrace.contract.config.SourceConfig;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.contract.pattern.PatternWait;
 import io.tailrace.operations.OperatorDatabase;
 import io.tailrace.operations.deadletter.DeadLetterSummary;
 import io.tailrace.operations.history.History;

@@ -1,7 +1,5 @@
 package io.tailrace.kafka.topic;
 
-import java.util.TreeMap;
-import java.util.regex.MatchResult;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Bytes;
@@ -12,8 +10,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
+import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -208,7 +208,8 @@ public final class KeyPartitions {
             Map<String, Subscription> others = new HashMap<>(members.groupSubscription());
             Map<String, Subscription> takers = ofEachHandlerSet(others, apart);
             others.keySet().removeAll(takers.keySet());
-            // The protocol lets a partition change hands only after its owner has given it up, which causes another rebalance.
+            // The protocol lets a partition change hands only after its owner has given it up, which causes another
+            // rebalance.
             Set<TopicPartition> owned = others.values().stream()
                     .flatMap(other -> other.ownedPartitions().stream())
                     .collect(Collectors.toSet());
@@ -229,12 +230,15 @@ public final class KeyPartitions {
         private static Map<String, Subscription> ofEachHandlerSet(Map<String, Subscription> members, Cluster apart) {
             Map<String, List<String>> bySet = members.keySet().stream()
                     .sorted()
-                    .collect(Collectors.groupingBy(member -> HANDLER_SET.matcher(member).results()
+                    .collect(Collectors.groupingBy(member -> HANDLER_SET
+                            .matcher(member)
+                            .results()
                             .map(MatchResult::group)
                             .findFirst()
                             .orElse("")));
             int partitions = apart.topics().stream()
-                    .filter(topic -> members.values().stream().anyMatch(each -> each.topics().contains(topic)))
+                    .filter(topic -> members.values().stream()
+                            .anyMatch(each -> each.topics().contains(topic)))
                     .mapToInt(apart::partitionCountForTopic)
                     .sum();
             if (bySet.size() == 1 || partitions == 0) {
@@ -245,7 +249,8 @@ public final class KeyPartitions {
             return turns.entrySet().stream()
                     .sorted(Map.Entry.comparingByValue())
                     .limit(partitions)
-                    .collect(Collectors.toMap(Map.Entry::getKey, turn -> Objects.requireNonNull(members.get(turn.getKey()))));
+                    .collect(Collectors.toMap(
+                            Map.Entry::getKey, turn -> Objects.requireNonNull(members.get(turn.getKey()))));
         }
     }
 

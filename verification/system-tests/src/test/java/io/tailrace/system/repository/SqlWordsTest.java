@@ -2,12 +2,12 @@ package io.tailrace.system.repository;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tailrace.engine.mapping.TakerLabeler;
 import io.tailrace.contract.record.ControlAction;
 import io.tailrace.contract.record.PauseKind;
 import io.tailrace.contract.redact.DeclaredSecret;
 import io.tailrace.engine.mapping.ChangeMapper;
 import io.tailrace.engine.mapping.SecretLabeler;
+import io.tailrace.engine.mapping.TakerLabeler;
 import io.tailrace.executor.claim.Claim;
 import io.tailrace.system.fixture.RepositoryFiles;
 import java.io.IOException;
@@ -40,7 +40,10 @@ class SqlWordsTest {
     void functionsWriteMessagesWithTheEnginesPrefixes() throws IOException {
         assertThat(literals("write_message\\(([^,]*),"))
                 .containsExactlyInAnyOrder(
-                        ChangeMapper.CONTROL_PREFIX, ChangeMapper.OUTBOX_PREFIX, SecretLabeler.PREFIX, TakerLabeler.PREFIX);
+                        ChangeMapper.CONTROL_PREFIX,
+                        ChangeMapper.OUTBOX_PREFIX,
+                        SecretLabeler.PREFIX,
+                        TakerLabeler.PREFIX);
     }
 
     @Test
