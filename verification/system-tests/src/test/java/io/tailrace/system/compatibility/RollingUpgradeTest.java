@@ -143,6 +143,8 @@ class RollingUpgradeTest {
                     .anyMatch(record -> Mark.is(KafkaHeaders.fromKafka(record.headers())));
             assertThat(stack.reader().read(pipeline.topics().deadLetters(Topics.COMMANDS)))
                     .isEmpty();
+            assertThat(pipeline.run("subscriptions forget billing --pattern shop.order", 3))
+                    .contains("an older release still runs", "the router");
         }
     }
 

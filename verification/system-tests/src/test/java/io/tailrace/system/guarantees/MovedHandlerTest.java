@@ -177,6 +177,26 @@ class MovedHandlerTest {
         releases.assertClean();
     }
 
+    /** The two subscriptions become two services, and the wildcard moves before the old one has declared what it keeps. */
+    @Test
+    @Tag("long")
+    void aNameThatWentAlongWithAWildcardWaitsForItsEvents() throws Exception {
+        releases.start("billing sales.*");
+        shop.publish(PLACED, 1);
+        shop.awaitHandled(1);
+        releases.stopAll();
+        shop.publish(PLACED, 2);
+        shop.parts.run("subscriptions rename billing mail --pattern sales.*");
+
+        releases.start("billing " + PLACED);
+        String back = releases.awaitAdvice("subscriptions rename mail billing --pattern 'sales.*'");
+        releases.stopAll();
+        shop.parts.run(back);
+        releases.start("billing " + PLACED);
+        shop.publish(PLACED, 3);
+        shop.awaitHandled(1, 2, 3);
+    }
+
     /** Only the event says which version an inbox row has. */
     @Test
     @Tag("long")

@@ -133,6 +133,8 @@ final class SetupWorkload {
         runAsOperator("commands pause sales.work --why test", "subscriptions pause billing --why test");
         write("paused", 3);
         runAsOperator("commands paused", "commands resume sales.work", "subscriptions resume billing");
+        database.execute("SELECT tailrace.change_pattern('billing', 'removed.*', 'OPENED', '{}', NULL, false)");
+        runAsOperator("subscriptions forget billing --pattern removed.* --why test");
 
         database.executeAs(
                 RightsPage.APPLICATION,
