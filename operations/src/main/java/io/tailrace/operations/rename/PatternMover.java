@@ -131,12 +131,7 @@ public final class PatternMover {
         PatternHistories histories = new PatternHistories(one);
         List<PatternWait> waits = histories.waits();
         boolean isRepeated = isUnfinished(waits);
-        waits.stream()
-                .filter(wait -> !isRepeated && (wait.holdsUp(from) || wait.holdsUp(to)))
-                .findAny()
-                .ifPresent(other -> {
-                    throw new StartRefused("another move has not finished. First run: " + other.move());
-                });
+        requireNoOtherMove(waits);
         requireStopped(one, admin);
         for (String name : List.of(from, to)) {
             // A move that a restore has undone is repeated even if the old subscription has been forgotten since.
@@ -158,6 +153,15 @@ public final class PatternMover {
         return open.size();
     }
 
+    private void requireNoOtherMove(List<PatternWait> waits) {
+        waits.stream()
+                .filter(wait -> !isUnfinished(waits) && (wait.holdsUp(from) || wait.holdsUp(to)))
+                .findAny()
+                .ifPresent(other -> {
+                    throw new StartRefused("another move has not finished. First run: " + other.move());
+                });
+    }
+
     private void requireStopped(TailraceConfig one, Admin admin) {
         HandOverChecks.requireStoppedAndPermitted(one, admin, from);
         HandOverChecks.requireStoppedAndPermitted(one, admin, to);
@@ -172,6 +176,12 @@ public final class PatternMover {
         AwaitedPatterns further = settled.beyond(List.of(pattern));
         histories.merge(from, Optional.empty());
         histories.merge(to, Optional.empty());
+        requireNoOtherMove(histories.waits());
+        Patterns before = histories.read(to);
+        if (before.movedTo(pattern).isPresent()) {
+            // Since the pattern has left, events that were handed over can have queued behind others. Their copies count.
+            new PatternRows(one, to, new Selection(pattern, before.open())).giveUp(request);
+        }
         histories.change((table, connection) -> {
             if (table.read(connection, from).movedTo(pattern).isEmpty()) {
                 table.change(connection, from, pattern, PatternChange.Kind.MOVED, List.of(to));

@@ -44,11 +44,11 @@ import picocli.CommandLine;
  */
 final class Installation implements AutoCloseable {
 
-    /** Twice the time for which an event waits for a missing handler. */
-    private static final Duration TIMEOUT = Duration.ofMinutes(4);
+    /** A key waits two minutes for each missing handler in turn, and a subscription can lack three. */
+    private static final Duration TIMEOUT = Duration.ofMinutes(8);
 
     /** A long wait prints this many progress lines. */
-    private static final int ROUNDS = 6;
+    private static final int ROUNDS = 12;
 
     private static final int POLL_MS = 300;
 

@@ -134,6 +134,28 @@ class MovedHandlerTest {
         shop.awaitHandled(1, 2, 3, 4, 5);
     }
 
+    /** The old subscription reads the handed-over events only after the move, and queues them behind a paused name. */
+    @Test
+    @Tag("long")
+    void aMoveBackRepeatsNoEventThatHasQueuedInTheOldSubscription() throws Exception {
+        releases.start(BEFORE);
+        releases.stopAll();
+        shop.parts.run("subscriptions pause billing " + PLACED);
+        shop.publish(PLACED, 2);
+        shop.publish(PAID, 1);
+        shop.parts.run(MOVE);
+        releases.start(AFTER);
+        shop.awaitHandled(1);
+        shop.awaitWaiting(2);
+
+        releases.stopAll();
+        shop.parts.run(MOVE_BACK);
+        shop.parts.run("subscriptions resume billing " + PLACED);
+        releases.start(BEFORE);
+        shop.publish(PAID, 3);
+        shop.awaitHandled(1, 2, 3);
+    }
+
     /** The new release publishes the added handler's events while it waits for the rename. */
     @Test
     @Tag("long")
