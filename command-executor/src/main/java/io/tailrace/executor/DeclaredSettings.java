@@ -5,14 +5,11 @@ import io.tailrace.contract.config.ConfigReader;
 import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.contract.pattern.Release;
 import io.tailrace.executor.handler.Handlers;
-import io.tailrace.postgres.SessionPurpose;
-import io.tailrace.postgres.Sessions;
 import io.tailrace.schema.PatternDeclaration;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 
@@ -52,8 +49,7 @@ public final class DeclaredSettings {
         try {
             config = apply(configured, handlers);
         } catch (StartRefused refusedByEachExecutor) {
-            return new PatternDeclaration(
-                    new Release(configured, List.of()), List.of(), runsExecutor, Optional.empty());
+            return new PatternDeclaration(new Release(configured, List.of()), List.of(), runsExecutor);
         }
         Set<String> handled = new TreeSet<>(handlers.events().subscriptions());
         if (runsExecutor) {
@@ -65,11 +61,7 @@ public final class DeclaredSettings {
                         .filter(name ->
                                 runsExecutor || !configured.subscriptionNames().contains(name))
                         .toList(),
-                runsExecutor,
-                runsExecutor
-                        ? Optional.of(Sessions.of(config.sources().getFirst(), SessionPurpose.UPKEEP)
-                                .dataSource())
-                        : Optional.empty());
+                runsExecutor);
     }
 
     /**

@@ -235,7 +235,7 @@ public final class ExecutorPart implements Part {
         Release release = new Release(
                 config, handled.stream().map(SubscriptionConfig::name).toList());
         handled.forEach(each -> openSubscription(each, release, webhooks.get(each.name()), pool));
-        declarations.add(new PatternDeclaration(release, release.handled(), true, Optional.empty()));
+        declarations.add(new PatternDeclaration(release, release.handled(), true));
         workers.closeOnStop(declarations).start();
         workers.startSource();
     }

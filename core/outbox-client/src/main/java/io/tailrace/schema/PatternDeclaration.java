@@ -1,12 +1,12 @@
 package io.tailrace.schema;
 
+import io.tailrace.contract.route.RoutePattern;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.pattern.PatternChange.Kind;
 import io.tailrace.contract.pattern.PatternWait;
 import io.tailrace.contract.pattern.Patterns;
 import io.tailrace.contract.pattern.Release;
-import io.tailrace.contract.route.RoutePattern;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Instant;
@@ -16,7 +16,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
-import javax.sql.DataSource;
 
 /**
  * Opens the patterns that a release adds to existing subscriptions, in the database alone. New subscriptions and waits are
@@ -24,10 +23,8 @@ import javax.sql.DataSource;
  *
  * @param subscriptions those for which this process speaks
  * @param runsExecutor whether the subscriptions also run in this process
- * @param executorLogin stands in for an application's connection whose role is narrower than that of its executor
  */
-public record PatternDeclaration(
-        Release release, List<String> subscriptions, boolean runsExecutor, Optional<DataSource> executorLogin) {
+public record PatternDeclaration(Release release, List<String> subscriptions, boolean runsExecutor) {
 
     private static final System.Logger LOG = System.getLogger(PatternDeclaration.class.getName());
     private static final String INSUFFICIENT_PRIVILEGE = "42501";
@@ -60,17 +57,9 @@ public record PatternDeclaration(
             return !runsExecutor;
         }
         Rights rights = found.get();
+        // An application's DataSource may have a narrower role than its executor.
         boolean isExecutor = runsExecutor && rights.updatesInbox();
         Map<String, Map<String, Kind>> added = added(connection, rights, isExecutor);
-        if (!added.isEmpty() && !isExecutor && executorLogin.isPresent()) {
-            try (Connection executor = executorLogin.get().getConnection()) {
-                executor.setAutoCommit(false);
-                boolean isDeclared =
-                        new PatternDeclaration(release, subscriptions, true, Optional.empty()).declare(executor);
-                executor.commit();
-                return isDeclared;
-            }
-        }
         PatternTable table = new PatternTable(tables());
         try {
             for (Map.Entry<String, Map<String, Kind>> each : added.entrySet()) {
@@ -108,8 +97,7 @@ public record PatternDeclaration(
                 Map<String, Kind> opens = new TreeMap<>(
                         release.plan(name, known, waits, Instant.EPOCH).opens());
                 opens.values().removeIf(kind -> kind == Kind.RECEIVED && !isExecutor);
-                // The executors' file may have a wildcard in its events, and a pattern under it brings no further
-                // event.
+                // The executors' file may have a wildcard in its events, and a pattern under it brings no further event.
                 List<String> open = known.getOrDefault(name, Patterns.NONE).open();
                 opens.keySet().removeIf(pattern -> !isExecutor && RoutePattern.covers(open, List.of(pattern)));
                 // A review has seen a subscription that only Kafka knows, so only a review can end that wait.

@@ -76,16 +76,6 @@ class PatternDeclarationTest {
     }
 
     @Test
-    void applicationWithAnExecutorDeclaresUnderThatLogin() throws SQLException {
-        open("billing", "sales.placed");
-
-        web().withPropertyValues("tailrace.parts=executor", "tailrace.source.user=postgres")
-                .run(context -> assertThat(context).hasNotFailed());
-
-        assertThat(stored()).containsExactly("billing sales.placed {}", "billing sales.paid {}");
-    }
-
-    @Test
     void needsNoGrantWithNothingToDeclare() throws SQLException {
         // The subscription is new.
         assertStartsWithoutDeclaring(web());
