@@ -1,12 +1,12 @@
 package io.tailrace.schema;
 
-import io.tailrace.contract.route.RoutePattern;
 import io.tailrace.contract.StartRefused;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.pattern.PatternChange.Kind;
 import io.tailrace.contract.pattern.PatternWait;
 import io.tailrace.contract.pattern.Patterns;
 import io.tailrace.contract.pattern.Release;
+import io.tailrace.contract.route.RoutePattern;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Instant;
@@ -97,7 +97,8 @@ public record PatternDeclaration(Release release, List<String> subscriptions, bo
                 Map<String, Kind> opens = new TreeMap<>(
                         release.plan(name, known, waits, Instant.EPOCH).opens());
                 opens.values().removeIf(kind -> kind == Kind.RECEIVED && !isExecutor);
-                // The executors' file may have a wildcard in its events, and a pattern under it brings no further event.
+                // The executors' file may have a wildcard in its events, and a pattern under it brings no further
+                // event.
                 List<String> open = known.getOrDefault(name, Patterns.NONE).open();
                 opens.keySet().removeIf(pattern -> !isExecutor && RoutePattern.covers(open, List.of(pattern)));
                 // A review has seen a subscription that only Kafka knows, so only a review can end that wait.

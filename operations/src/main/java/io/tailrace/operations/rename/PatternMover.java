@@ -179,7 +179,8 @@ public final class PatternMover {
         requireNoOtherMove(histories.waits());
         Patterns before = histories.read(to);
         if (before.movedTo(pattern).isPresent()) {
-            // Since the pattern has left, events that were handed over can have queued behind others. Their copies count.
+            // Since the pattern has left, events that were handed over can have queued behind others. Their copies
+            // count.
             new PatternRows(one, to, new Selection(pattern, before.open())).giveUp(request);
         }
         histories.change((table, connection) -> {
