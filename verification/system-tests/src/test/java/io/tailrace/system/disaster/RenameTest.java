@@ -217,7 +217,7 @@ class RenameTest {
         insert("both", 1, "");
         awaitUntil("the new name runs", () -> !app.effectsOf("both").isEmpty());
         String advice = "run billing again until it has caught up and has no pending or dead events";
-        assertThat(status(0)).contains("neither configured nor running", counts, advice, "take effect twice");
+        assertThat(status(0)).contains("Subscription billing is not running", counts, advice, "take effect twice");
         assertThat(pipeline.run(RENAME, REFUSED)).contains(advice);
 
         pipeline.stop(PipelineStage.EXECUTOR);
@@ -247,7 +247,7 @@ class RenameTest {
         assertThat(status(0)).contains("Subscription billing is not running", "rename billing", "forget billing");
         configure("invoicing");
         // The new name has no topics to read yet.
-        assertThat(status(1)).contains("billing is neither configured nor running", "rename billing", "forget billing");
+        assertThat(status(1)).contains("Subscription billing is not running", "rename billing", "forget billing");
 
         // The database loses the row of an event that stops its key in the router.
         stack.execute("UPDATE tailrace.delivery SET subscription = 'lost'");
@@ -259,7 +259,7 @@ class RenameTest {
         assertThat(pipeline.run(RENAME, REFUSED)).contains("no longer have 1 of");
 
         startExecutor("invoicing");
-        assertThat(pipeline.health(PipelineStage.EXECUTOR).detail()).contains("may be subscription billing", RENAME);
+        assertThat(pipeline.health(PipelineStage.EXECUTOR).detail()).contains("may be billing", RENAME);
         pipeline.stop(PipelineStage.EXECUTOR)
                 .configure(settings -> settings.with("subscriptions.invoicing.from", "earliest"));
         startExecutor("invoicing");
