@@ -29,7 +29,7 @@ public final class OlderParts {
 
     /**
      * Refuses while an older router runs, or an older engine or executor of one of the configuration's sources. It only
-     * warns if there is no history to read.
+     * warns if no history is recorded.
      *
      * @throws StartRefused naming each such part, its host and the remedy
      * @throws org.apache.kafka.common.KafkaException if Kafka does not answer
@@ -61,7 +61,7 @@ public final class OlderParts {
                     .filter(each -> each.partition() == Resolution.DETAIL.partition())
                     .toList();
             if (details.isEmpty() || !config.topics().history()) {
-                warn("no history is recorded");
+                LOG.warn("Parts of an older release must not run now. That cannot be checked, because no history is recorded");
             }
             Map<TopicPartition, Long> recent = details.isEmpty()
                     ? Map.of()
@@ -80,12 +80,11 @@ public final class OlderParts {
                         }));
             }
         } catch (TopicAuthorizationException _) {
-            warn("this Kafka user may not read " + topic);
+            throw new StartRefused(("this Kafka user may not read %s, which tells whether a part of an older release still"
+                    + " runs. Grant Read and Describe on that topic, and run this command again").formatted(topic));
         }
         return running;
     }
 
-    private static void warn(String cause) {
-        LOG.warn("Parts of an older release must not run now. That cannot be checked, because {}", cause);
-    }
+    
 }

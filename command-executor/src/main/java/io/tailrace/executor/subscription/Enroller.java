@@ -14,7 +14,6 @@ import java.sql.SQLException;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -22,8 +21,6 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import javax.sql.DataSource;
 import org.apache.kafka.clients.admin.Admin;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Brings a subscription's enrollment up to date with this executor, and has the routers confirm it. One thread only, except
@@ -31,7 +28,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class Enroller {
 
-    private static final Logger LOG = LoggerFactory.getLogger(Enroller.class);
+    
 
     /** How far the enrollment has come. */
     public sealed interface Outcome {
@@ -135,20 +132,14 @@ public final class Enroller {
     /** Stores the confirmation, unless the enrollment has changed meanwhile. */
     private Enrollment confirm(Beginning beginning, Enrollment awaited) throws SQLException {
         Instant now = clock.instant();
-        Instant since = Collections.min(List.of(now, latestBeginning));
-        Enrollment next = lock.change(
-                awaited,
-                current -> current.equals(awaited) ? beginning.plan(current).confirmed(since) : current);
-        boolean beginsAtTheLatest =
-                awaited.spans().values().stream().anyMatch(span -> span.since().isEmpty() && !span.fromEarliest());
-        if (beginsAtTheLatest && next.isConfirmed() && now.isAfter(latestBeginning)) {
-            LOG.warn(
-                    "The routers have learnt of a new subscription only now, and may have passed some of its events. To"
-                            + " handle those, run: tailrace reconcile --subscription {} --since {}",
-                    subscription.name(),
-                    startedAt);
-        }
-        return next;
+        return lock.change(awaited, current -> {
+            if (!current.equals(awaited)) {
+                return current;
+            }
+            return now.isAfter(latestBeginning)
+                    ? beginning.planLate(current, startedAt).confirmed(latestBeginning)
+                    : beginning.plan(current).confirmed(now);
+        });
     }
 
     /** Stores the first enrollment, or returns why it cannot. */

@@ -29,7 +29,7 @@ public record CatchUp(
     public enum Origin {
         /** The subscription begins with the next event. */
         NONE,
-        /** The subscription begins with the oldest event of the raw topic. */
+        /** The subscription is new, and begins in the raw topic: with its oldest event, or at a start that enrolled late. */
         RAW,
         /** Kafka has lost the subscription, so it reads the raw topic again as far back as its inbox reaches. */
         RAW_AGAIN,

@@ -53,6 +53,14 @@ class AddedHandlerTest {
         }
     }
 
+    /** The same handler in a subscription of its own. */
+    public record Receipts(List<String> handled) {
+        @OnEvent(subscription = "receipts", events = "bank.paid", from = "latest")
+        public void on(EventContext event) {
+            handled.add(event.name());
+        }
+    }
+
     private final List<String> handled = new CopyOnWriteArrayList<>();
     private Stack stack;
     private Tailrace pipeline;
@@ -91,7 +99,7 @@ class AddedHandlerTest {
                         .executeWithoutResult(_ -> Collections.nCopies(PAYMENTS, "bank.paid")
                                 .forEach(name -> web.getBean(TailraceTemplate.class)
                                         .publish(Event.of(name).key("order-1")))));
-        awaitRouted();
+        awaitRouted("sales.closed");
 
         try (var _ = startWorker(stack.bootstrapServers(), new Orders(handled), new Payments(handled))) {
             assertEachPaymentIsHandled();
@@ -100,13 +108,25 @@ class AddedHandlerTest {
 
     @Test
     void executorStartsWhileItCannotReachKafka() throws SQLException {
+        publishWhileKafkaIsUnreachable(new Payments(handled));
+    }
+
+    @Test
+    void newSubscriptionFromLatestStartsWhileItCannotReachKafka() throws SQLException {
+        stack.execute(INSERT.formatted("bank.paid"));
+        awaitRouted("sales.earlier");
+
+        publishWhileKafkaIsUnreachable(new Receipts(handled));
+    }
+
+    private void publishWhileKafkaIsUnreachable(Object added) throws SQLException {
         String[] broker = stack.bootstrapServers().split(":", 2);
         try (TcpProxy kafka = TcpProxy.to(broker[0], Integer.parseInt(broker[1]))) {
             kafka.refuse();
-            try (var _ = startWorker("127.0.0.1:" + kafka.port(), new Orders(handled), new Payments(handled))) {
+            try (var _ = startWorker("127.0.0.1:" + kafka.port(), new Orders(handled), added)) {
                 stack.execute(Collections.nCopies(PAYMENTS, INSERT.formatted("bank.paid"))
                         .toArray(String[]::new));
-                awaitRouted();
+                awaitRouted("sales.closed");
                 kafka.resume();
 
                 assertEachPaymentIsHandled();
@@ -115,20 +135,20 @@ class AddedHandlerTest {
     }
 
     /** The router has decided about the payments once a later event of their key is in the stream. */
-    private void awaitRouted() throws SQLException {
-        stack.execute(INSERT.formatted("sales.closed"));
+    private void awaitRouted(String last) throws SQLException {
+ stack.execute(INSERT.formatted(last));
         stack.reader()
                 .await(
                         "the last event",
                         records -> records.stream()
-                                .anyMatch(record -> "sales.closed".equals(TopicReader.header(record, "ce_type"))),
+                                .anyMatch(record -> last.equals(TopicReader.header(record, "ce_type"))),
                         PATIENCE,
                         stack.namespace() + ".subscription-stream");
     }
 
     private void assertEachPaymentIsHandled() {
-        await().atMost(PATIENCE).until(() -> handled.contains("sales.closed"));
-        assertThat(handled).filteredOn("bank.paid"::equals).hasSize(PAYMENTS);
+        await().atMost(PATIENCE).until(() -> handled.contains("sales.closed") && Collections.frequency(handled, "bank.paid") >= PAYMENTS);
+assertThat(handled).filteredOn("bank.paid"::equals).hasSize(PAYMENTS);
     }
 
     private Tailrace startWorker(String kafka, Object... methods) {
