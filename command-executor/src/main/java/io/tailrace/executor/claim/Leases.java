@@ -25,6 +25,10 @@ public record Leases(RowTable table) {
     private static final String NOTE_ERROR =
             "UPDATE %s t SET last_error = ? FROM (SELECT ?::text AS subscription, ?::uuid AS id) q WHERE %s";
 
+    private static final String NOTE_RUN = """
+            SELECT %s(q.subscription, q.id, t.created_at, ?::bigint, 0, 'Interrupted', false)
+              FROM (SELECT ?::text AS subscription, ?::uuid AS id) q, %s t WHERE %s""";
+
     private static final String IS_HELD = """
             SELECT t.status = 'PENDING' AND t.claimed_until > pg_catalog.clock_timestamp()
               FROM (SELECT ?::text AS subscription, ?::uuid AS id) q, %s t WHERE %s""";
@@ -158,6 +162,12 @@ public record Leases(RowTable table) {
     public void noteError(Connection connection, Claim claim, ErrorDetails error) throws SQLException {
         String sql = NOTE_ERROR.formatted(table.table, table.rowCondition);
         Sql.run(connection, sql, RowDecision.formatLastError(error), table.channel, claim.id());
+    }
+
+    /** Adds a run that used no attempt to the log of a claimed row, from which {@code trace} reads it. */
+    public void noteUnfinishedRun(Connection connection, Claim claim) throws SQLException {
+        String sql = NOTE_RUN.formatted(table.names.qualified("note_run"), table.table, table.rowCondition);
+        Sql.run(connection, sql, claim.xid(), table.channel, claim.id());
     }
 
     /** Whether the row has a lease or a reservation that has neither expired nor been ended. Takes no lock. */

@@ -10,7 +10,8 @@ import java.util.Set;
  * held.
  *
  * <p>The effect happens at least once: it is repeated if the worker dies before storing the result. Pass {@link
- * ExternalContext#id()} to the receiver as an idempotency key.
+ * ExternalContext#id()} to the receiver as an idempotency key. Report the outcome with {@link ExternalContext#publish} or
+ * {@link ExternalContext#schedule(Object)}, whose rows commit with the result.
  *
  * <p>Pauses, {@link #roles()}, logging, the payload check and the timeout apply as usual. {@link CommandInterceptor}s
  * do not, because they may need a transaction. Register it like any other {@link CommandHandler}.

@@ -1,5 +1,7 @@
 package io.tailrace.executor.run;
 
+import io.tailrace.executor.connection.HandlerErrorKind;
+import io.tailrace.client.DeferredRow;
 import io.tailrace.contract.Deadline;
 import io.tailrace.contract.StopSignal;
 import io.tailrace.contract.retry.ErrorDetails;
@@ -44,7 +46,7 @@ import org.slf4j.LoggerFactory;
  * <caption>Crash points</caption>
  * <tr><th>the worker dies after</th><th>the next owner of the partition</th></tr>
  * <tr><td>the lease has committed</td><td>waits until the lease expires, then counts an attempt</td></tr>
- * <tr><td>the effect, before the stamp</td><td>does the same, and the effect happens again: at least once</td></tr>
+ * <tr><td>the effect, before the stamp</td><td>does the same, and the effect happens again: at least once. The first answer is lost with the worker.</td></tr>
  * <tr><td>the row is held for a {@link LostRequest}</td><td>waits for its limit, then counts an attempt if the request used one</td></tr>
  * <tr><td>the stamp has committed</td><td>finds the stamp, as for any row</td></tr>
  * </table>
@@ -77,6 +79,7 @@ final class ExternalRun {
     private HandlerWatchdog.@Nullable WatchedRun run;
     private volatile @Nullable LostRequest lostRequest;
     private volatile boolean lossUsesAttempt;
+    private volatile List<DeferredRow> answer = List.of();
 
     ExternalRun(WorkerContext context, Claim claim, RunHandler decision) {
         this.pool = context.pool();
@@ -105,17 +108,61 @@ final class ExternalRun {
         return Collections.max(List.of(duration, longestRequest.remaining()));
     }
 
-    /** Completes the row, erases its secrets, and commits. Returns false, and changes nothing, when the lease is lost. */
-    boolean completeAndCommit(Connection connection, RowScrubber scrubber) throws SQLException {
-        if (!scrubber.needsScrub(claim.request(), claim.name())) {
+    /** Keeps the rows that the handler wants inserted with its success. */
+    void recordAnswer(List<DeferredRow> rows) {
+        answer = rows;
+    }
+
+    /** The database has refused to insert or commit the answer. */
+    static final class AnswerRefused extends Exception {
+        private static final long serialVersionUID = 1L;
+
+        final SQLException error;
+
+        AnswerRefused(SQLException error) {
+            super(error);
+            this.error = error;
+        }
+    }
+
+    /**
+     * Completes the row, inserts the answer, erases the row's secrets, and commits. Returns false, and changes nothing, when
+     * the lease is lost.
+     */
+    boolean completeAndCommit(Connection connection, RowScrubber scrubber) throws SQLException, AnswerRefused {
+        if (answer.isEmpty() && !scrubber.needsScrub(claim.request(), claim.name())) {
             return leases.completeAndCommit(connection, claim, token);
         }
+        // First, because it is the fence, and because it frees the command's dedup_key for a command of the answer.
         if (!leases.complete(connection, claim, token)) {
             return false;
         }
-        scrubber.scrub(connection, claim);
-        Commits.commit(connection);
+        try {
+            AnswerRows.insert(connection, answer);
+            scrubber.scrub(connection, claim);
+            Commits.commit(connection);
+            return true;
+        } catch (SQLException error) {
+            if (answer.isEmpty() || HandlerErrorKind.of(error) == HandlerErrorKind.CONNECTION_LOST) {
+                throw error;
+            }
+            throw new AnswerRefused(error);
+        }
+    }
+
+    /** Renews the lease of a row whose answer waits, shows an operator why, and commits. False when the lease is lost. */
+    boolean keepLease(Connection connection, ErrorDetails cause) throws SQLException {
+        if (!leases.renew(connection, claim.request(), token, duration)) {
+            return false;
+        }
+        leases.noteError(connection, claim, cause);
+        connection.commit();
         return true;
+    }
+
+    /** Records a call that was cut short without using an attempt, because it may have had its effect. */
+    void noteInterruptedCall(Connection connection, Claim converted) throws SQLException {
+        leases.noteUnfinishedRun(connection, converted);
     }
 
     /** Turns the lease into a claim of this transaction. Empty when the lease is lost. */

@@ -1,5 +1,9 @@
 package io.tailrace.executor.run;
 
+import io.tailrace.contract.retry.ErrorDetails;
+import io.tailrace.executor.pause.FailureKind;
+import io.tailrace.executor.connection.HandlerErrorKind;
+import java.util.Objects;
 import io.tailrace.contract.SafeText;
 import io.tailrace.executor.claim.Claim;
 import io.tailrace.executor.claim.RowDecision;
@@ -61,6 +65,7 @@ record ExternalRunner(WorkerContext context, HandlerInvoker invoker, RowStamper 
         HandlerOutcome outcome =
                 refusal != null ? refusal : invoker.callExternal(handler, run, timeout, turn::startRun);
         if (outcome.isSuccess()) {
+            run.recordAnswer(outcome.answer());
             return new Complete();
         }
         run.noteIfLost(outcome.thrown());
@@ -91,10 +96,34 @@ record ExternalRunner(WorkerContext context, HandlerInvoker invoker, RowStamper 
     }
 
     private boolean stampSuccess(Connection connection, KeyTurn turn, ExternalRun run) throws SQLException {
-        if (!run.completeAndCommit(connection, context.scrubber())) {
-            return false;
+        try {
+            if (!run.completeAndCommit(connection, context.scrubber())) {
+                return false;
+            }
+        } catch (ExternalRun.AnswerRefused refusal) {
+            connection.rollback();
+            return stampRefusal(connection, turn, run, refusal.error);
         }
         stamper.onCompleted(turn, run.claim);
+        return true;
+    }
+
+    /** An answer that waits stays in memory, and the row's next turn tries to insert it again, without a call. */
+    private boolean stampRefusal(Connection connection, KeyTurn turn, ExternalRun run, SQLException error)
+            throws SQLException {
+        RowDecision decision = context.channel().policy(run.claim, turn.head()).afterRefusedAnswer(error);
+        if (decision instanceof MarkDead) {
+            return stampFailure(connection, turn, run, decision);
+        }
+        ErrorDetails cause = Objects.requireNonNull(decision.errorDetails());
+ if (!run.keepLease(connection, cause)) {
+            return false;
+        }
+        if (HandlerErrorKind.of(error) != HandlerErrorKind.CONFLICT) {
+            // The breaker pauses the name. Otherwise a whole backlog would be called, and its answers would fill the heap.
+            var _ = context.pauses().breakers().onFailure(run.claim, run.decision.probed(), FailureKind.UNAVAILABLE, cause.message(), FailurePolicy.MISSING_PRIVILEGE_WAIT);
+        }
+        turn.backOff(BackoffReason.UNSTAMPED);
         return true;
     }
 
@@ -107,6 +136,9 @@ record ExternalRunner(WorkerContext context, HandlerInvoker invoker, RowStamper 
         boolean isHeld = run.holdForLostRequest(connection, claim, failure.errorDetails());
         switch (failure) {
             case ClaimAgain repeat -> {
+                if (turn.state().phase() instanceof ClaimState.Called) {
+                    run.noteInterruptedCall(connection, claim);
+                }
                 connection.commit();
                 turn.state().dropLease();
                 turn.repeat(repeat);

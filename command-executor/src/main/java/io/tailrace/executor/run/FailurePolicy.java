@@ -75,7 +75,9 @@ record FailurePolicy(
     /** Error class of a handler that lacks a database privilege. */
     static final String MISSING_PRIVILEGE_CLASS = "MissingPrivilege";
 
-    private static final RetryTime MISSING_PRIVILEGE_RETRY = RetryTime.after(Duration.ofSeconds(10));
+    static final Duration MISSING_PRIVILEGE_WAIT = Duration.ofSeconds(10);
+
+    private static final RetryTime MISSING_PRIVILEGE_RETRY = RetryTime.after(MISSING_PRIVILEGE_WAIT);
 
     /** Long, because the handler itself may fill the disk at every run. */
     private static final RetryTime DISK_FULL_RETRY = RetryTime.after(Duration.ofMinutes(1));
@@ -147,6 +149,25 @@ record FailurePolicy(
             case TIMEOUT -> timedOut(error);
             case FAILURE, OUTAGE -> afterException(error);
         };
+    }
+
+    /**
+     * Decides after the database has refused the answer of an external handler that succeeded. A retry would repeat the call,
+     * and its answer would be refused again. So the answer waits for a cause that is not its own, or the command dies.
+     */
+    RowDecision afterRefusedAnswer(SQLException error) {
+        // The further lines of the server's message may quote the answer, whose secrets the row's mask does not know.
+        String cause = mask.apply(String.valueOf(error.getMessage()).lines().findFirst().orElse(""));
+        boolean lacksGrant = HandlerErrorKind.missingGrant(error).isPresent();
+        if (lacksGrant || HandlerErrorKind.of(error) != HandlerErrorKind.FAILURE) {
+            String message = "the call succeeded, and its answer waits to be inserted: " + cause;
+            ErrorDetails waiting = lacksGrant
+                    ? ErrorDetails.of(MISSING_PRIVILEGE_CLASS, message + "; GRANT that privilege to the executor's role")
+                    : ErrorDetails.of(UNAVAILABLE_CLASS, message);
+            return new Wait(0, MISSING_PRIVILEGE_RETRY, waiting, Outcome.UNAVAILABLE);
+        }
+        String message = "the call succeeded, but the database refused its answer: " + cause;
+        return new MarkDead(1, Reason.ANSWER_REFUSED, ErrorDetails.of("AnswerRefused", message));
     }
 
     /**

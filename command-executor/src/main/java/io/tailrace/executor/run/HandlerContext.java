@@ -1,5 +1,10 @@
 package io.tailrace.executor.run;
 
+import java.util.function.Supplier;
+import java.time.Duration;
+import java.sql.SQLException;
+import io.tailrace.executor.handler.ExternalHandler;
+import io.tailrace.client.DeferredRow;
 import io.tailrace.client.Commands;
 import io.tailrace.client.Outbox;
 import io.tailrace.client.OutboxHook;
@@ -30,7 +35,7 @@ import java.util.OptionalInt;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** The context passed to a handler for one command or event. Confined to the handler's thread. */
+/** The context passed to a handler for one command or event. Confined to the handler's thread, apart from its {@link AnswerRows}. */
 class HandlerContext implements CommandContext, WebhookContext {
 
     private final ClaimRequest request;
@@ -39,6 +44,7 @@ class HandlerContext implements CommandContext, WebhookContext {
     private final Channel channel;
     private final CommandHandler handler;
 
+    private final AnswerRows answer = new AnswerRows();
     private @Nullable TailraceClient client;
     private boolean isCancelRequested;
 
@@ -124,8 +130,49 @@ class HandlerContext implements CommandContext, WebhookContext {
         return client().commands();
     }
 
+    @Override
+    public void publish(Object event) {
+        write(() -> DeferredRow.event(outbox(), event), () -> outbox().publish(connection(), event));
+    }
+
+    @Override
+    public void schedule(Object command) {
+        write(() -> DeferredRow.command(commands(), command), () -> commands().schedule(connection(), command));
+    }
+
+    @Override
+    public void schedule(Object command, Duration delay) {
+        write(() -> DeferredRow.command(commands(), command, delay), () -> commands().schedule(connection(), command, delay));
+    }
+
+    @Override
+    public void schedule(Object command, Instant runAt) {
+        write(() -> DeferredRow.command(commands(), command, runAt), () -> commands().schedule(connection(), command, runAt));
+    }
+
+    private interface Write {
+        UUID run() throws SQLException;
+    }
+
+    /** A handler with a transaction writes at once, so that the row keeps its order among the handler's other writes. */
+    private void write(Supplier<DeferredRow> later, Write atOnce) {
+        if (handler instanceof ExternalHandler) {
+            answer.add(later.get());
+            return;
+        }
+        try {
+            atOnce.run();
+        } catch (SQLException e) {
+            throw new IllegalStateException("the row cannot be inserted: " + e.getMessage(), e);
+        }
+    }
+
+    AnswerRows answer() {
+        return answer;
+    }
+
     /** Each run has its own client, so that one row's origin cannot leak into the next. */
-    private TailraceClient client() {
+    private synchronized TailraceClient client() {
         if (client == null) {
             client = TailraceClient.builder()
                     .json(RoundTrip.writer(channel.handlers().handlers()))

@@ -92,7 +92,7 @@ public final class HandlerInvoker {
             // A returned result counts even if the run was interrupted, because the external effect has happened.
             return outcome.result() == null
                     ? outcome
-                    : new HandlerOutcome(outcome.result(), null, AbortReason.NONE, false, false);
+                    : new HandlerOutcome(outcome.result(), null, AbortReason.NONE, false, false, outcome.answer());
         } finally {
             renewal.cancel(false);
         }
@@ -146,7 +146,7 @@ public final class HandlerInvoker {
                 restoreMdc(callerMdc);
             }
             return new HandlerOutcome(
-                    result, thrown, abortReason, started, interrupted && abortReason == AbortReason.NONE);
+                    result, thrown, abortReason, started, interrupted && abortReason == AbortReason.NONE, context.answer().close());
         }
 
         /** The reason to reject the row without running its handler. */

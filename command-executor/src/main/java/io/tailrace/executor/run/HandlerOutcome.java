@@ -1,5 +1,7 @@
 package io.tailrace.executor.run;
 
+import java.util.List;
+import io.tailrace.client.DeferredRow;
 import io.tailrace.executor.connection.HandlerErrorKind;
 import io.tailrace.executor.handler.Result;
 import org.jspecify.annotations.Nullable;
@@ -11,13 +13,15 @@ import org.jspecify.annotations.Nullable;
  * @param thrown null if the call returned
  * @param started whether the handler or an interceptor was entered and may have written data
  * @param interruptedExternally whether code other than the {@link HandlerWatchdog} interrupted the thread
+ * @param answer the rows that an external handler wants inserted with its success
  */
 record HandlerOutcome(
         @Nullable Result result,
         @Nullable Throwable thrown,
         HandlerWatchdog.AbortReason abortReason,
         boolean started,
-        boolean interruptedExternally) {
+        boolean interruptedExternally,
+        List<DeferredRow> answer) {
 
     /** A failure that kept the handler from being called. An interrupt there comes from the executor's stop. */
     static HandlerOutcome refused(Throwable cause) {
@@ -26,8 +30,7 @@ record HandlerOutcome(
                 null,
                 cause,
                 interrupted ? HandlerWatchdog.AbortReason.STOP : HandlerWatchdog.AbortReason.NONE,
-                false,
-                interrupted);
+                false, interrupted, List.of());
     }
 
     boolean isTimeout() {

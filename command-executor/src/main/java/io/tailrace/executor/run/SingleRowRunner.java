@@ -1,5 +1,7 @@
 package io.tailrace.executor.run;
 
+import java.util.List;
+import io.tailrace.client.DeferredRow;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.Reason;
 import io.tailrace.executor.claim.Claim;
@@ -179,8 +181,8 @@ public record SingleRowRunner(Channel channel, HandlerInvoker invoker, CommitAct
             if (!outcome.isSuccess()) {
                 return policy(claim).afterRun(outcome, invoker.undo(transaction, outcome));
             }
-            RowDecision decision = complete(transaction, claim);
-            if (!isCompleted(decision) && !transaction.isManaged()) {
+            RowDecision decision = complete(transaction, claim, outcome.answer());
+ if (!isCompleted(decision) && !transaction.isManaged()) {
                 invoker.undo(transaction, outcome);
             }
             return decision;
@@ -192,19 +194,19 @@ public record SingleRowRunner(Channel channel, HandlerInvoker invoker, CommitAct
         }
     }
 
-    private RowDecision complete(RowTransaction transaction, Claim claim) {
+    private RowDecision complete(RowTransaction transaction, Claim claim, List<DeferredRow> answer) {
         try {
             if (!channel.table().complete(transaction.connection(), claim)) {
                 return policy(claim).claimLost(null);
             }
-            if (transaction.isManaged()) {
-                transaction.commit(claim.xid());
+            AnswerRows.insert(transaction.connection(), answer);
+ if (transaction.isManaged()) { transaction.commit(claim.xid());
             } else {
                 commitAction.accept(transaction.connection());
             }
             return new Complete();
         } catch (SQLException e) {
-            return policy(claim).afterCommitFailure(e);
+            return answer.isEmpty() ? policy(claim).afterCommitFailure(e) : policy(claim).afterRefusedAnswer(e);
         }
     }
 

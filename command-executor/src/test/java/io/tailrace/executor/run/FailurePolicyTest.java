@@ -191,11 +191,11 @@ class FailurePolicyTest {
     void onlyLossOfClaimConnectionUsesNoAttempt() {
         SQLException elsewhere = new SQLException("another database is down", "08006");
         assertThat(decide(null, elsewhere, policy(0, 0))).isInstanceOf(RowDecision.Wait.class);
-        HandlerOutcome outcome = new HandlerOutcome(null, elsewhere, AbortReason.NONE, false, false);
+        HandlerOutcome outcome = new HandlerOutcome(null, elsewhere, AbortReason.NONE, false, false, List.of());
         assertThat(policy(0, 0).afterRun(outcome, CONNECTION_CLOSED))
                 .isEqualTo(new RowDecision.ClaimAgain(BackoffReason.LOST));
         HandlerOutcome swallowed =
-                new HandlerOutcome(Result.failure("could not"), null, AbortReason.NONE, false, false);
+                new HandlerOutcome(Result.failure("could not"), null, AbortReason.NONE, false, false, List.of());
         assertThat(policy(0, 0).afterRun(swallowed, CONNECTION_CLOSED))
                 .isEqualTo(new RowDecision.ClaimAgain(BackoffReason.LOST));
         assertThat(policy(0, 0).afterCommitFailure(CONNECTION_CLOSED))
@@ -205,10 +205,10 @@ class FailurePolicyTest {
     @Test
     void timeoutUsesAttemptEvenIfConnectionIsLost() {
         HandlerOutcome idle = new HandlerOutcome(
-                null, new SQLException("idle in transaction", "25P03"), AbortReason.NONE, false, false);
+                null, new SQLException("idle in transaction", "25P03"), AbortReason.NONE, false, false, List.of());
         assertThat(policy(0, 0).afterRun(idle, CONNECTION_CLOSED)).isInstanceOf(RowDecision.Wait.class);
         HandlerOutcome interrupted =
-                new HandlerOutcome(null, new InterruptedException(), AbortReason.TIMEOUT, false, false);
+                new HandlerOutcome(null, new InterruptedException(), AbortReason.TIMEOUT, false, false, List.of());
         assertThat(policy(0, 0).afterRun(interrupted, null)).isInstanceOfSatisfying(RowDecision.Wait.class, wait -> {
             assertThat(wait.attemptsUsed()).isEqualTo(1);
             assertThat(wait.errorDetails())
@@ -222,7 +222,7 @@ class FailurePolicyTest {
     @Test
     void shutdownUsesNoAttempt() {
         HandlerOutcome cancelled =
-                new HandlerOutcome(null, new SQLException("cancelled", "57014"), AbortReason.STOP, false, false);
+                new HandlerOutcome(null, new SQLException("cancelled", "57014"), AbortReason.STOP, false, false, List.of());
         assertThat(policy(4, 0).afterRun(cancelled, null)).isEqualTo(new RowDecision.ClaimAgain(BackoffReason.LOST));
     }
 
@@ -264,7 +264,7 @@ class FailurePolicyTest {
     }
 
     private static RowDecision decide(@Nullable Result result, @Nullable Throwable thrown, FailurePolicy policy) {
-        return policy.afterRun(new HandlerOutcome(result, thrown, AbortReason.NONE, false, false), null);
+        return policy.afterRun(new HandlerOutcome(result, thrown, AbortReason.NONE, false, false, List.of()), null);
     }
 
     private static FailurePolicy policy(int attempts, int conflicts) {

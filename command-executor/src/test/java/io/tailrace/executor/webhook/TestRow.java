@@ -1,5 +1,7 @@
 package io.tailrace.executor.webhook;
 
+import java.time.Instant;
+import java.time.Duration;
 import io.tailrace.contract.header.Received;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Origin;
@@ -114,5 +116,25 @@ final class TestRow implements WebhookContext {
     @Override
     public SecretMask mask() {
         return mask;
+    }
+
+    @Override
+    public void publish(Object row) {
+        throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public void schedule(Object command) {
+        throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public void schedule(Object command, Duration delay) {
+        throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public void schedule(Object command, Instant runAt) {
+        throw new UnsupportedOperationException();
     }
 }

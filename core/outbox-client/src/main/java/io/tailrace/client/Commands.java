@@ -229,16 +229,37 @@ public final class Commands {
     }
 
     private List<UUID> write(Connection connection, List<Command> commands, List<RunAt> times) throws SQLException {
+        RowBatch batch = batchOf(commands, times);
+        return run(connection, commands, given -> writer.write(given, batch, statementFor(commands))).stream()
+                .map(RowBatch.Written::id)
+                .toList();
+    }
+
+    RowWriter.Insert defer(Command command, RunAt time) {
+        List<Command> one = List.of(command);
+        RowWriter.Insert statement = writer.defer(batchOf(one, List.of(time)), statementFor(one));
+        return connection -> run(connection, one, statement);
+    }
+
+    private static RowBatch batchOf(List<Command> commands, List<RunAt> times) {
         RowBatch batch = new RowBatch();
         Iterator<RunAt> time = times.iterator();
         for (Command command : commands) {
             requireKeyToQueue(command);
             batch.add(command.name(), command.maxAttempts(), command.content(), time.next(), command.dedup());
         }
-        RowBatch.BatchSql sql = commands.stream().anyMatch(command -> command.dedup() != null) ? schedule : insert;
+        return batch;
+    }
+
+    private RowBatch.BatchSql statementFor(List<Command> commands) {
+        return commands.stream().anyMatch(command -> command.dedup() != null) ? schedule : insert;
+    }
+
+    private static List<RowBatch.Written> run(Connection connection, List<Command> commands, RowWriter.Insert statement)
+            throws SQLException {
         List<RowBatch.Written> results;
         try {
-            results = writer.write(connection, batch, sql);
+            results = statement.into(connection);
         } catch (SQLException e) {
             if (String.valueOf(e.getMessage()).contains(QUEUE_IS_UNKNOWN)) {
                 throw needsMigration("OnDuplicate.QUEUE", e);
@@ -256,7 +277,7 @@ public final class Commands {
                 throw new DuplicateCommandException(dedup.key(), result.id(), running);
             }
         }
-        return results.stream().map(RowBatch.Written::id).toList();
+        return results;
     }
 
     /** The function checks this too, but its error would abort the caller's transaction. */

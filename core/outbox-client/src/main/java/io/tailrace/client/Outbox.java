@@ -104,10 +104,18 @@ public final class Outbox {
     }
 
     List<UUID> write(Connection connection, List<Event> events, Origin origin) throws SQLException {
+        return writer.write(connection, batchOf(events), statement, origin).stream()
+.map(RowBatch.Written::id)
+                .toList();
+    }
+
+    RowWriter.Insert defer(Event event) {
+        return writer.defer(batchOf(List.of(event)), statement);
+    }
+
+    private static RowBatch batchOf(List<Event> events) {
         RowBatch batch = new RowBatch();
         events.forEach(event -> batch.add(event.name(), event.version(), event.content(), RunAt.NOW, null));
-        return writer.write(connection, batch, statement, origin).stream()
-                .map(RowBatch.Written::id)
-                .toList();
+        return batch;
     }
 }

@@ -1,5 +1,7 @@
 package io.tailrace.client;
 
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.Objects;
 import io.tailrace.client.trace.OpenSpan;
 import io.tailrace.client.trace.SpanSpec;
 import io.tailrace.client.trace.Tracing;
@@ -15,6 +17,15 @@ import org.jspecify.annotations.Nullable;
 
 /** Writes batches with the current origin and, if tracing is on, inside a span whose context the rows store. Thread-safe. */
 final class RowWriter {
+    /** The statement that writes a batch. */
+    interface Insert {
+        List<RowBatch.Written> into(Connection connection) throws SQLException;
+    }
+
+    private interface Step<E extends Exception> {
+        List<RowBatch.Written> run(Origin stored) throws E;
+    }
+
     private final OriginResolver origins;
     private final @Nullable Tracing tracing;
     private final RowIds ids = new RowIds(Clock.systemUTC());
@@ -34,12 +45,27 @@ final class RowWriter {
 
     List<RowBatch.Written> write(Connection connection, RowBatch batch, RowBatch.BatchSql sql, Origin given)
             throws SQLException {
+        return inSpan(batch, given, origin -> batch.write(connection, sql, origin, ids));
+    }
+
+    /** Checks and traces the batch now, and leaves only its statement to the result. */
+    Insert defer(RowBatch batch, RowBatch.BatchSql sql) {
+        AtomicReference<Origin> stored = new AtomicReference<>(Origin.NONE);
+        inSpan(batch, currentOrigin(), origin -> {
+            stored.set(origin);
+            return List.of();
+        });
+        Origin origin = Objects.requireNonNull(stored.get());
+        return connection -> batch.write(connection, sql, origin, ids);
+    }
+
+    private <E extends Exception> List<RowBatch.Written> inSpan(RowBatch batch, Origin given, Step<E> step) throws E {
         Origin origin = origins.fit(given, batch);
         Optional<W3cContext> inherited = W3cContext.parse(
                 origin.traceparent(), HandledTrace.stateOf(origin.traceparent()).orElse(null));
         if (tracing == null || batch.size() == 0) {
             offerState(batch, inherited);
-            return batch.write(connection, sql, origin, ids);
+            return step.run(origin);
         }
         OpenSpan span = tracing.start(SpanSpec.messaging(SpanSpec.Kind.SEND, batch.commonName(), inherited));
         try {
@@ -48,13 +74,12 @@ final class RowWriter {
             }
             Optional<W3cContext> context = span.context();
             offerState(batch, context.or(() -> inherited));
-            List<RowBatch.Written> written = batch.write(
-                    connection, sql, context.map(own -> withTrace(origin, own)).orElse(origin), ids);
-            if (batch.size() == 1) {
+            List<RowBatch.Written> written = step.run(context.map(own -> withTrace(origin, own)).orElse(origin));
+            if (written.size() == 1) {
                 span.set("messaging.message.id", written.getFirst().id().toString());
             }
             return written;
-        } catch (SQLException | RuntimeException e) {
+        } catch (Exception e) {
             span.fail(e.getClass().getName());
             throw e;
         } finally {

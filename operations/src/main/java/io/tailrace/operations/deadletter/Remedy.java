@@ -17,6 +17,8 @@ public enum Remedy {
             + " then discard the dead letter by its id."),
     CORRECT_PAYLOAD("The payload does not fit the handler. Fix the handler, then replay the row. If the payload is"
             + " wrong, add --payload-file with a corrected one."),
+    CORRECT_ANSWER("The handler's call succeeded, but the database refused the rows of its answer. Fix the cause, then"
+            + " replay the command, which calls again with the same id. A discard would lose the outcome of the call."),
     DEPLOY_HANDLER("No executor had a handler for this name. Deploy the handler, then replay the row."),
     /** For events that were set aside. */
     DEPLOY_OR_END("No running executor had a handler for this name, so its events were set aside, and their keys have"
@@ -80,6 +82,7 @@ public enum Remedy {
             case TOO_LARGE -> channel.equals(Topics.COMMANDS) ? REPLAY_FROM_TABLE : RAISE_LIMITS;
             case LANE_OVERFLOW -> REPLAY_OVERFLOW;
             case ROW_GONE -> FIND_ROW;
+            case ANSWER_REFUSED -> CORRECT_ANSWER;
             case RETRIES_EXHAUSTED, REJECTED, TIMER_ERROR, MALFORMED, NAME_INVALID, VERSION_MISMATCH -> FIX_CAUSE;
         };
     }

@@ -238,7 +238,12 @@ public record Story(
                 // The event's own line says why a subscription was not sent it.
                 case DELIVERED, COMPLETED, UNSENT -> {}
                 case CANCELLED, DISCARDED, EXPIRED, SKIPPED, SCHEDULED ->
-                    counts.merge(line.state().text(), 1, Integer::sum);
+                    counts.merge(
+                            line.delivery().progress().mayHaveHadEffect()
+                                    ? "cancelled after a run that may have had an effect in another system"
+                                    : line.state().text(),
+                            1,
+                            Integer::sum);
                 default -> counts.merge(line.isUnderWay() ? "under way" : "not confirmed", 1, Integer::sum);
             }
         }

@@ -29,6 +29,9 @@ public record RowProgress(
     /** The detail of an unknown state if only Kafka has the command. */
     static final String NOT_IN_TABLE = "deleted, erased or purged from its table";
 
+    /** The detail of a cancelled row that had run. Only the writes in a row's own transaction are rolled back. */
+    static final String EFFECT_UNKNOWN = "an earlier run may have had an effect in another system";
+
     /** For a row whose runs are not stored. */
     public RowProgress(RowState state, String detail, Optional<Instant> until, int attempts, String error) {
         this(state, detail, until, attempts, error, Runs.ofAttempts(attempts), false);
@@ -54,6 +57,11 @@ public record RowProgress(
     /** Whether the row waits for the time limit of a webhook's request that has ended without its answer. */
     public boolean awaitsLostAnswer() {
         return state == RowState.RUNNING && isAnswerLost;
+    }
+
+    /** Whether the row was cancelled after a run whose outcome is not known. */
+    public boolean mayHaveHadEffect() {
+        return state == RowState.CANCELLED && detail.equals(EFFECT_UNKNOWN);
     }
 
     static RowProgress of(RowState state) {

@@ -87,7 +87,7 @@ final class TableRows {
             (SELECT due FROM greatest(run_at, not_before) AS due
              WHERE due > created_at + interval '1 s' AND due <= coalesce(completed_at, now())) AS fell_due,
             claimed_until > statement_timestamp() AS is_leased, claim_token = id AND claimed_until IS NULL AS is_at_endpoint,
-            ${awaits_lost_request c} AS is_lost, ${state} AS state, ${runs} AS runs
+            claim_token IS NOT NULL AS has_token, ${awaits_lost_request c} AS is_lost, ${state} AS state, ${runs} AS runs
             FROM found c, LATERAL (SELECT max(p.kind) AS pause FROM ${schema.pause} p
                                    WHERE p.subscription = c.subscription AND (p.name = c.hold OR ${pause_covers_row})) paused""";
 
@@ -424,8 +424,13 @@ final class TableRows {
         boolean isLeased = state == RowState.RUNNING && row.getBoolean("is_leased");
         boolean isAtEndpoint = state == RowState.RUNNING && row.getBoolean("is_at_endpoint");
         boolean isAnswerLost = isLeased && row.getBoolean("is_lost");
+        int attempts = row.getInt("attempts");
+        Optional<Instant> succeededAt = time(row, "completed_at").filter(_ -> state == RowState.COMPLETED);
+        Runs runs = Runs.parse(row.getString("runs"), attempts, succeededAt);
         String detail = switch (state) {
             case DEAD, STOPPED -> text(row, "reason");
+            // A cancellation leaves the token of a lease that has expired.
+            case CANCELLED -> runs.count() > 0 || row.getBoolean("has_token") ? RowProgress.EFFECT_UNKNOWN : "";
             case PAUSED -> PAUSE_CAUSES.getOrDefault(text(row, "pause"), "");
             case LIMITED -> describeLimits(row, channel, limits);
             default ->
@@ -437,9 +442,6 @@ final class TableRows {
         };
         boolean isTimed = isLeased || isAtEndpoint || state == RowState.SCHEDULED || state == RowState.RETRYING;
         Optional<Instant> until = isTimed ? time(row, "until") : Optional.empty();
-        int attempts = row.getInt("attempts");
-        Optional<Instant> succeededAt = time(row, "completed_at").filter(_ -> state == RowState.COMPLETED);
-        Runs runs = Runs.parse(row.getString("runs"), attempts, succeededAt);
         return new RowProgress(state, detail, until, attempts, text(row, "error"), runs, isAnswerLost);
     }
 

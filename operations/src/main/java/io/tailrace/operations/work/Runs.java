@@ -14,10 +14,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The runs of a command or inbox row that have ended. Unlike its attempts, they include the runs that used no attempt, and
- * those before a replay. A run that a stop or a conflict has cut short leaves no trace. Immutable.
+ * those before a replay. A run that a stop or a conflict has cut short counts only if it was external. Immutable.
  *
  * @param failed the runs that used an attempt
- * @param unavailable the runs that used none, because a dependency or a privilege was missing
+ * @param unavailable the runs that used none, because a dependency or a privilege was missing, or a call was cut short
  * @param latest at most the last twenty that did not succeed, and then the successful one; oldest first
  */
 public record Runs(long failed, long unavailable, long snoozed, List<Run> latest) {

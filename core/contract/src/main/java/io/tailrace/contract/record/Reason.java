@@ -36,7 +36,9 @@ public enum Reason {
     /** The row is not in its table although its transaction has ended. */
     ROW_GONE,
     /** The payload does not fit the contract of its event. */
-    CONTRACT_VIOLATED;
+    CONTRACT_VIOLATED,
+    /** An external handler has succeeded, but the database refused the events or commands of its answer. */
+    ANSWER_REFUSED;
 
     private static final Map<String, Reason> BY_TEXT =
             Stream.of(values()).collect(Collectors.toMap(Reason::text, each -> each));

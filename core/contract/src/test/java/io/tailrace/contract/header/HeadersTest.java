@@ -39,7 +39,7 @@ class HeadersTest {
         assertThat(Arrays.toString(Reason.values()))
                 .isEqualTo(
                         "[malformed, name-invalid, version-mismatch, too-large, no-route, retries-exhausted, handler-missing,"
-                                + " rejected, payload-unreadable, lane-overflow, timer-error, row-gone, contract-violated]");
+                                + " rejected, payload-unreadable, lane-overflow, timer-error, row-gone, contract-violated, answer-refused]");
     }
 
     @Test

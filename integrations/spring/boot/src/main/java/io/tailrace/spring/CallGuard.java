@@ -1,5 +1,6 @@
 package io.tailrace.spring;
 
+import io.tailrace.executor.run.AnswerRows;
 import io.tailrace.executor.handler.CommandContext;
 import io.tailrace.executor.handler.Result;
 import io.tailrace.executor.handler.RunningCommand;
@@ -65,6 +66,23 @@ final class CallGuard {
             warnOnce(
                     "its advice calls it on another thread, so its writes do not commit with its row; remove that advice");
             return call.proceed();
+        };
+    }
+
+    /** Follows each advice of an external handler. A call that the advice repeats must not leave its answer twice. */
+    static MethodInterceptor withoutFailedAnswers() {
+        return call -> {
+            Runnable takeBack = AnswerRows.savepoint();
+            boolean succeeded = false;
+            try {
+                Object result = call.proceed();
+                succeeded = !(result instanceof Result returned) || isSuccess(returned);
+                return result;
+            } finally {
+                if (!succeeded) {
+                    takeBack.run();
+                }
+            }
         };
     }
 

@@ -73,8 +73,11 @@ final class HandlerAdvice {
                     advisor -> advisor.getAdvice() instanceof TransactionInterceptor ? joining : advisor.getAdvice(),
                     List.of());
         }
-        if (external || method.advisors(bean).stream().allMatch(HandlerAdvice::callsOnce)) {
+        if (method.advisors(bean).stream().allMatch(HandlerAdvice::callsOnce)) {
             return fitted;
+        }
+        if (external) {
+            return method.copy(fitted, List.of(), Advisor::getAdvice, List.of(CallGuard.withoutFailedAnswers()), List.of());
         }
         // Looking for writes would release the savepoint of a nested transaction.
         var guard = new CallGuard(method, nested && hasSavepoints ? null : manager);
