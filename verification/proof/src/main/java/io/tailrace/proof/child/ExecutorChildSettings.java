@@ -50,6 +50,8 @@ public record ExecutorChildSettings(ChildSettings common, String name, boolean s
                         Map.of(
                                 LimitedHandlers.PREFIX + "*",
                                 Map.of("max-attempts", 1_000),
+                                LimitedHandlers.ANSWER,
+                                Map.of("max-attempts", 1_000),
                                 ScriptedHandler.CONTINUING_COMMAND,
                                 Map.of("on-dead-letter", "continue")))
                 .set("subscriptions." + ScriptedEventHandler.SUBSCRIPTION, SUBSCRIPTION)

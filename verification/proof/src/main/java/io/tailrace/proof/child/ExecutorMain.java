@@ -30,6 +30,7 @@ public final class ExecutorMain {
                         .add(limited.external(LimitedHandlers.SLOW))
                         .add(limited.transactional(LimitedHandlers.QUICK))
                         .add(limited.external(LimitedHandlers.QUICK))
+                        .add(limited.answer())
                         .add(new ScriptedEventHandler(parent, false))
                         .add(new ScriptedEventHandler(parent, true))
                         .build(),

@@ -1,5 +1,6 @@
 package io.tailrace.proof.child;
 
+import io.tailrace.client.Command;
 import io.tailrace.executor.handler.CommandContext;
 import io.tailrace.executor.handler.CommandHandler;
 import io.tailrace.executor.handler.ExternalHandler;
@@ -34,6 +35,9 @@ public final class LimitedHandlers {
 
     /** Added to either name for a command with an external handler, which shares the limits. */
     public static final String EXTERNAL = "-external";
+
+    /** The command that each run of an external handler schedules. Its payload is the number of that attempt. */
+    public static final String ANSWER = "prove-answer";
 
     public static final int MAX_RUNNING = 3;
     public static final int MAX_RUNNING_PER_TENANT = 1;
@@ -86,7 +90,15 @@ public final class LimitedHandlers {
     }
 
     CommandHandler external(String name) {
-        return ExternalHandler.of(name + EXTERNAL, Long.class, (number, command) -> run(number, command, 0, micros()));
+        return ExternalHandler.of(name + EXTERNAL, Long.class, (number, command) -> {
+            // First, so that a run which fails or loses its lease has an answer too.
+            command.schedule(Command.of(ANSWER).json(Integer.toString(command.attempt())));
+            return run(number, command, 0, micros());
+        });
+    }
+
+    CommandHandler answer() {
+        return CommandHandler.of(ANSWER, Integer.class, (_, _) -> Result.success());
     }
 
     private Result runInTransaction(long number, CommandContext command) throws SQLException {

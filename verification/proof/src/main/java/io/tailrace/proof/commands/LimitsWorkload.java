@@ -48,6 +48,20 @@ final class LimitsWorkload {
             SELECT count(*) FROM tailrace.internal_command c LEFT JOIN proof_limited_effect e USING (id)
             WHERE starts_with(command_name, '%s') AND (status <> 'COMPLETED' OR (e.n IS NULL AND strpos(command_name, '%s') = 0))""".formatted(LimitedHandlers.PREFIX, LimitedHandlers.EXTERNAL);
 
+    /** Counts the commands with an external handler whose answers are not exactly that of the run which has completed them. */
+    private static final String WRONG_ANSWERS = """
+            SELECT count(*) FROM tailrace.internal_command c
+            LEFT JOIN (SELECT causation_id, array_agg(payload::text::int) AS attempts FROM tailrace.internal_command
+                       WHERE command_name = '%s' GROUP BY 1) a ON a.causation_id = c.id::text
+            WHERE strpos(c.command_name, '%s') > 0
+              AND a.attempts IS DISTINCT FROM CASE WHEN c.status = 'COMPLETED' THEN ARRAY[c.attempts + 1] END""".formatted(LimitedHandlers.ANSWER, LimitedHandlers.EXTERNAL);
+
+    private static final String ANSWERS = "SELECT count(*) FROM tailrace.internal_command WHERE command_name = '%s'"
+            .formatted(LimitedHandlers.ANSWER);
+
+    private static final String LOST_LEASES =
+            "SELECT count(*) FROM tailrace.internal_command WHERE starts_with(last_error, 'ClaimExpired')";
+
     private static final String DUPLICATED = "SELECT count(*) - count(DISTINCT id) FROM proof_limited_effect";
 
     private static final String OUT_OF_ORDER = """
@@ -90,6 +104,10 @@ final class LimitsWorkload {
         verdict.addViolations("limitedMissing", sql.number(MISSING));
         verdict.addViolations("limitedDuplicated", sql.number(DUPLICATED));
         verdict.addViolations("limitedOrderViolations", sql.number(OUT_OF_ORDER));
+        verdict.addViolations("wrongAnswers", sql.number(WRONG_ANSWERS));
+        verdict.expectNonZero(
+                "answers", sql.number(ANSWERS), "No external handler completed, so answers are untested.");
+        verdict.put("answersAfterLostLeases", sql.number(LOST_LEASES));
         verdict.put("limitedInSharedTransactions", sql.number(SHARED));
         verdict.put("freezesThatLostPermits", faults.freezesThatLostPermits());
         verdict.expectNonZero(
