@@ -5,6 +5,9 @@ tailrace:
 shop:
   partner-url: http://127.0.0.1:${local.server.port}/partner
   report-cron: 0 0 2 * * *
+  checkout-timeout: 30s
+  bank-url: http://127.0.0.1:${local.server.port}/bank
+  bank-delay: 40s
 
 spring:
   application.name: shop
