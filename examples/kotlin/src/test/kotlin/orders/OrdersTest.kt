@@ -1,6 +1,9 @@
 package orders
 
 import io.tailrace.client.Command
+import io.tailrace.client.OrderingKey
+import io.tailrace.client.RowType
+import io.tailrace.client.TailraceCommand
 import io.tailrace.executor.handler.Handlers
 import io.tailrace.executor.method.OnCommand
 import io.tailrace.spring.test.TailraceTest
@@ -10,6 +13,12 @@ import org.assertj.core.api.Assertions.assertThat
 import org.assertj.core.api.Assertions.assertThatThrownBy
 import org.junit.jupiter.api.Test
 import org.springframework.beans.factory.annotation.Autowired
+
+@JvmInline value class Num(val value: Int)
+
+@TailraceCommand("plain") data class Plain(@OrderingKey val num: Num)
+
+@TailraceCommand("boxed") data class Boxed(@OrderingKey val num: Num?)
 
 @TailraceTest
 class OrdersTest {
@@ -32,6 +41,12 @@ class OrdersTest {
         assertThat(outcome("""{"orderId": 7, "customer": "c-1"}""")).isEqualTo(Run.Outcome.COMPLETED)
         assertThat(outcome("""{"orderId": 7}""")).isEqualTo(Run.Outcome.DEAD)
         assertThat(outcome("""{"customer": "c-1"}""")).isEqualTo(Run.Outcome.DEAD)
+    }
+
+    @Test
+    fun `a value class gives one key, and is refused where it would give another`() {
+        assertThat(RowType.ofCommand(Plain::class.java).keyOf(Plain(Num(3)))).contains("3")
+        assertThatThrownBy { RowType.ofCommand(Boxed::class.java).keyOf(Boxed(Num(3))) }.hasMessageContaining("value class")
     }
 
     @Test

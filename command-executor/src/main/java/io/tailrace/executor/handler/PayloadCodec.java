@@ -20,6 +20,14 @@ public interface PayloadCodec {
                         .formatted(getClass().getName(), payload.getClass().getName()));
     }
 
+    /**
+     * Whether {@link #read} sets every field that {@link #write} writes, including final ones. If so, a typed row is also
+     * refused when a value would be replaced on its way to the handler, and not only when it would be empty.
+     */
+    default boolean readsWhatItWrites() {
+        return false;
+    }
+
     /** Locates a failure of {@link #read}. The exception's message is never shown, because it may quote the payload. */
     Mismatch describe(Throwable failure);
 

@@ -1,62 +1,64 @@
 package io.tailrace.executor.payload;
 
-import com.fasterxml.jackson.annotation.JsonIgnore;
-import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
-import com.fasterxml.jackson.annotation.JsonProperty;
+import static io.tailrace.executor.payload.ExpectedFields.plain;
+
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.BooleanNode;
+import com.fasterxml.jackson.databind.node.IntNode;
+import com.fasterxml.jackson.databind.node.NullNode;
 import io.tailrace.executor.handler.PayloadCodec;
+import io.tailrace.executor.handler.PayloadUnreadable;
 import java.io.IOException;
-import java.lang.reflect.AnnotatedElement;
 import java.lang.reflect.Field;
-import java.lang.reflect.Modifier;
-import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.HashMap;
+import java.util.Collection;
+import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds a field whose value is in a payload's JSON, but not in the object that is read from that JSON. One instance serves
- * one payload.
+ * Finds a field whose value is in a payload's JSON, but not in the object that is read from that JSON. That object is written
+ * again, and the two texts are compared. A difference counts only if the stored value has no influence on what is read, because
+ * a deserializer or constructor may convert a value on purpose. One instance serves one payload.
  */
 final class DroppedFields {
 
-    /** The fields that the application expects to be read, by their plain names in the JSON. */
-    private static final ClassValue<Map<String, Field>> FIELDS = new ClassValue<>() {
-        @Override
-        protected Map<String, Field> computeValue(Class<?> type) {
-            return fieldsOf(type);
-        }
-    };
+    /** The step of a path to each value of a map. An array takes no step, because a set may come back in another order. */
+    private static final String ANY_KEY = "*";
 
-    private @Nullable Field dropped;
+    private final Object payload;
+    private final PayloadCodec codec;
+    private final JsonNode stored;
+    private final JsonNode arrived;
+    private final Set<List<String>> checked = new HashSet<>();
 
-    private DroppedFields() {}
+    private DroppedFields(Object payload, PayloadCodec codec, String stored, String arrived) throws IOException {
+        this.payload = payload;
+        this.codec = codec;
+        this.stored = Payloads.JSON.readTree(stored);
+        this.arrived = Payloads.JSON.readTree(arrived);
+    }
 
     /** Returns the name of the first such field, with its class. */
     static Optional<String> find(Object payload, String json, Object read, PayloadCodec codec) {
-        // Spares the usual payload a second parsing.
-        if (payload instanceof Record && payload.equals(read)) {
+        if (ExpectedFields.of(payload.getClass()).equalsComparesAll() && payload.equals(read)) {
             return Optional.empty();
         }
         try {
-            JsonNode stored = Payloads.JSON.readTree(json);
-            DroppedFields search = new DroppedFields();
-            search.compare(payload, read, stored);
-            // Writing also calls the getters that fill their fields on the first call.
-            if (search.dropped == null || stored.equals(Payloads.JSON.readTree(codec.write(read)))) {
+            String arrived = codec.write(read);
+            if (json.equals(arrived)) {
                 return Optional.empty();
             }
-            search.dropped = null;
-            search.compare(payload, read, stored);
-            return Optional.ofNullable(search.dropped)
+            DroppedFields search = new DroppedFields(payload, codec, json, arrived);
+            boolean isSame = digest(search.stored) == digest(search.arrived);
+            return Optional.ofNullable(isSame ? null : search.visit(payload, search.stored, List.of()))
                     .map(field -> field.getDeclaringClass().getName() + "." + field.getName());
         } catch (IOException | IllegalAccessException | RuntimeException _) {
             // A codec need not be able to write, and then nothing is known.
@@ -64,119 +66,116 @@ final class DroppedFields {
         }
     }
 
-    /** Leaves sets out, because they may come back in another order. */
-    private void compare(@Nullable Object written, @Nullable Object read, JsonNode stored)
-            throws IllegalAccessException {
-        if (written == null || read == null || dropped != null || !stored.isContainerNode()) {
-            return;
+    /** Ignores the order of members and elements, which spares a payload with a set the search. */
+    private static long digest(JsonNode json) {
+        long sum = json.isValueNode() ? json.hashCode() : 0;
+        for (JsonNode element : json.isArray() ? json : List.<JsonNode>of()) {
+            sum += digest(element);
         }
-        if (written instanceof Object[] before && read instanceof Object[] after) {
-            compare(Arrays.asList(before), Arrays.asList(after), stored);
-        } else if (written instanceof Optional<?> before && read instanceof Optional<?> after) {
-            compare(before.orElse(null), after.orElse(null), stored);
-        } else if (written instanceof List<?> before && read instanceof List<?> after) {
-            // A constructor may have filtered the list.
-            if (before.size() == after.size()) {
-                Iterator<?> others = after.iterator();
-                int index = 0;
-                for (Object element : before) {
-                    compare(element, others.next(), stored.path(index++));
-                }
-            }
-        } else if (written instanceof Map<?, ?> before && read instanceof Map<?, ?> after) {
-            for (Map.Entry<?, ?> entry : before.entrySet()) {
-                compare(entry.getValue(), after.get(entry.getKey()), stored.path(String.valueOf(entry.getKey())));
-            }
-        } else if (written.getClass() == read.getClass()) {
-            compareFields(written, read, stored);
+        for (Map.Entry<String, JsonNode> member : json.properties()) {
+            sum += digest(member.getValue()) * (2L * member.getKey().hashCode() + 1);
         }
+        return new SplittableRandom(sum).nextLong();
     }
 
-    private void compareFields(Object written, Object read, JsonNode stored) throws IllegalAccessException {
-        Map<String, Field> fields = FIELDS.get(written.getClass());
-        for (Map.Entry<String, JsonNode> value : stored.properties()) {
-            Field field = fields.get(plain(value.getKey()));
-            if (field != null && hasContent(value.getValue()) && isAssigned(field, written)) {
-                if (isAssigned(field, read)) {
-                    compare(field.get(written), field.get(read), value.getValue());
-                } else {
-                    dropped = field;
+    private @Nullable Field visit(@Nullable Object value, JsonNode json, List<String> path)
+            throws IOException, IllegalAccessException {
+        Object plain = value instanceof Optional<?> optional ? optional.orElse(null) : value;
+        Field dropped = null;
+        if ((plain instanceof Object[] array ? Arrays.asList(array) : plain) instanceof Collection<?> elements) {
+            Iterator<?> each = elements.iterator();
+            for (int i = 0; dropped == null && each.hasNext(); i++) {
+                dropped = visit(each.next(), json.path(i), path);
+            }
+        } else if (plain instanceof Map<?, ?> map) {
+            for (Map.Entry<?, ?> entry : map.entrySet()) {
+                JsonNode part = json.path(String.valueOf(entry.getKey()));
+                dropped = dropped == null ? visit(entry.getValue(), part, below(path, ANY_KEY)) : dropped;
+            }
+        } else if (plain != null) {
+            for (Map.Entry<String, JsonNode> part : json.properties()) {
+                Field field = ExpectedFields.of(plain.getClass()).byName().get(plain(part.getKey()));
+                if (field != null && dropped == null) {
+                    List<String> own = below(path, plain(part.getKey()));
+                    dropped = checked.add(own) && isLost(own) ? field : visit(field.get(plain), part.getValue(), own);
                 }
             }
         }
+        return dropped;
     }
 
-    /** A mapper may be told to read the other values as null. */
-    private static boolean hasContent(JsonNode value) {
-        return value.isTextual() ? !value.asText().isBlank() : !value.isEmpty() || value.asDouble() != 0;
-    }
-
-    private static boolean isAssigned(Field field, Object owner) throws IllegalAccessException {
-        Object value = field.get(owner);
-        if (!field.getType().isPrimitive()) {
-            // Jackson 3 does not fill a final collection through its getter, so that keeps its initial value.
-            return value != null
-                    && !List.of().equals(value)
-                    && !Set.of().equals(value)
-                    && !Map.of().equals(value);
+    private boolean isLost(List<String> path) throws IOException {
+        Set<JsonNode> before = valuesAt(stored, path);
+        Set<JsonNode> after = valuesAt(arrived, path);
+        // An object that has arrived is searched field by field.
+        if (after.containsAll(before) || (hasContent(after) && before.stream().anyMatch(JsonNode::isObject))) {
+            return false;
         }
-        return value instanceof Number number ? number.doubleValue() != 0 : !value.equals(false) && !value.equals('\0');
-    }
-
-    private static Map<String, Field> fieldsOf(Class<?> type) {
-        List<Field> all = new ArrayList<>();
-        for (Class<?> each = type; each != null && !each.getName().startsWith("java."); each = each.getSuperclass()) {
-            all.addAll(List.of(each.getDeclaredFields()));
-        }
-        Map<String, Field> fields = new HashMap<>();
-        for (Field field : all) {
-            String name = plain(field.getName());
-            List<JsonProperty> annotations = placesOf(field, type)
-                    .map(place -> place.getAnnotation(JsonProperty.class))
-                    .filter(Objects::nonNull)
-                    .toList();
-            if ((field.getModifiers() & (Modifier.STATIC | Modifier.TRANSIENT)) == 0
-                    && annotations.stream().noneMatch(each -> each.access() == JsonProperty.Access.READ_ONLY)
-                    && placesOf(field, type).noneMatch(place -> place.isAnnotationPresent(JsonIgnore.class))
-                    && !isListedAsUnread(name, type)
-                    && !field.isAnnotationPresent(JsonIgnoreProperties.class)
-                    && field.trySetAccessible()) {
-                fields.putIfAbsent(name, field);
-                annotations.forEach(each -> fields.putIfAbsent(plain(each.value()), field));
+        if (!hasContent(before) || hasContent(after)) {
+            // Another codec has its own rules. A serializer may write another text each time, as one that encrypts
+            // does.
+            boolean isReplaced = codec.readsWhatItWrites()
+                    && before.equals(valuesAt(Payloads.JSON.readTree(codec.write(payload)), path));
+            if (!isReplaced) {
+                return false;
+            }
+            // An initializer makes a new id or time for each object.
+            if (!readsAs(stored, path, after)) {
+                return true;
             }
         }
-        return Map.copyOf(fields);
+        JsonNode altered = stored.deepCopy();
+        membersAt(altered, path)
+                .filter(member -> !withoutArrays(member.getValue()).allMatch(after::contains))
+                .forEach(member -> member.setValue(otherThan(member.getValue())));
+        return readsAs(altered, path, after);
     }
 
-    /** Returns where an annotation for the field can stand. Kotlin puts it on the constructor's parameter. */
-    private static Stream<AnnotatedElement> placesOf(Field field, Class<?> type) {
-        String name = plain(field.getName());
-        List<String> accessors = List.of(name, "get" + name, "is" + name, "set" + name);
-        Stream<AnnotatedElement> methods = Stream.of(type.getMethods())
-                .filter(method -> accessors.contains(plain(method.getName())))
-                .map(AnnotatedElement.class::cast);
-        Stream<AnnotatedElement> parameters = Stream.of(type.getDeclaredConstructors())
-                .flatMap(constructor -> Stream.of(constructor.getParameters()))
-                .filter(each -> each.isNamePresent()
-                        ? each.getName().equals(field.getName())
-                        : each.getType() == field.getType())
-                .filter(each -> each.isAnnotationPresent(JsonProperty.class)
-                        && each.getAnnotation(JsonProperty.class).access() == JsonProperty.Access.READ_ONLY)
-                .map(AnnotatedElement.class::cast);
-        return Stream.concat(Stream.of(field), Stream.concat(methods, parameters));
+    private boolean readsAs(JsonNode json, List<String> path, Set<JsonNode> expected) {
+        try {
+            Object read = Payloads.read(Payloads.JSON.writeValueAsBytes(json), List.of(), codec, payload.getClass());
+            return valuesAt(Payloads.JSON.readTree(codec.write(read)), path).equals(expected);
+        } catch (PayloadUnreadable | IOException | RuntimeException _) {
+            return false;
+        }
     }
 
-    private static boolean isListedAsUnread(String name, Class<?> type) {
-        JsonIgnoreProperties listed = type.getAnnotation(JsonIgnoreProperties.class);
-        return (listed != null
-                        && Stream.of(listed.value())
-                                .anyMatch(each -> plain(each).equals(name)))
-                || Stream.concat(Stream.ofNullable(type.getSuperclass()), Stream.of(type.getInterfaces()))
-                        .anyMatch(parent -> isListedAsUnread(name, parent));
+    /** A primitive cannot be null. */
+    private static JsonNode otherThan(JsonNode value) {
+        return value.isBoolean()
+                ? BooleanNode.valueOf(!value.asBoolean())
+                : value.isNumber() ? IntNode.valueOf(value.asInt() == 1 ? 2 : 1) : NullNode.getInstance();
     }
 
-    /** Removes what naming strategies change. */
-    private static String plain(String name) {
-        return name.replace("-", "").replace("_", "").replace(".", "").toLowerCase(Locale.ROOT);
+    /** Leaves out null and blank texts, which a mapper may be told to replace. */
+    private static Set<JsonNode> valuesAt(JsonNode root, List<String> path) {
+        return membersAt(root, path)
+                .flatMap(member -> withoutArrays(member.getValue()))
+                .filter(value ->
+                        !value.isNull() && !(value.isTextual() && value.asText().isBlank()))
+                .collect(Collectors.toSet());
+    }
+
+    private static Stream<Map.Entry<String, JsonNode>> membersAt(JsonNode root, List<String> path) {
+        Stream<JsonNode> owners = path.size() == 1
+                ? Stream.of(root)
+                : membersAt(root, path.subList(0, path.size() - 1)).map(Map.Entry::getValue);
+        return owners.flatMap(DroppedFields::withoutArrays)
+                .flatMap(JsonNode::propertyStream)
+                .filter(member ->
+                        path.getLast().equals(ANY_KEY) || path.getLast().equals(plain(member.getKey())));
+    }
+
+    private static Stream<JsonNode> withoutArrays(JsonNode json) {
+        return json.isArray() ? json.valueStream().flatMap(DroppedFields::withoutArrays) : Stream.of(json);
+    }
+
+    /** Whether any value differs from that of a Java field which nothing has assigned. */
+    private static boolean hasContent(Set<JsonNode> values) {
+        return values.stream().anyMatch(value -> value.isTextual() || !value.isEmpty() || value.asDouble() != 0);
+    }
+
+    private static List<String> below(List<String> path, String step) {
+        return Stream.concat(path.stream(), Stream.of(step)).toList();
     }
 }

@@ -32,8 +32,11 @@ public class Jackson2Codec implements PayloadCodec {
     /** Uses a copy of the mapper that neither rounds nor invents values, and ignores unknown fields. */
     public Jackson2Codec(ObjectMapper mapper) {
         writer = OmittedValues.withAllValues(mapper);
-        reader = mapper.copy()
-                .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
+        ObjectMapper copy = mapper.copy();
+        if (!mapper.getDeserializationConfig().hasExplicitTimeZone()) {
+            copy.disable(DeserializationFeature.ADJUST_DATES_TO_CONTEXT_TIME_ZONE);
+        }
+        reader = copy.disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
                 .enable(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES)
                 .enable(DeserializationFeature.FAIL_ON_NUMBERS_FOR_ENUMS)
                 .enable(JsonParser.Feature.STRICT_DUPLICATE_DETECTION)
@@ -60,6 +63,11 @@ public class Jackson2Codec implements PayloadCodec {
     @Override
     public <T> @Nullable T read(byte[] json, Class<T> type) throws IOException {
         return reader.forType(type).readValue(json);
+    }
+
+    @Override
+    public boolean readsWhatItWrites() {
+        return writer != null;
     }
 
     @Override

@@ -70,7 +70,8 @@ public final class RoundTrip {
                 throw new IllegalArgumentException(
                         "the row is not written, because its handler would not get the value of "
                                 + dropped.get()
-                                + "; use a record, a setter or a constructor with @JsonCreator, or make the field transient if it may be lost");
+                                + "; use a record, a setter or a constructor with @JsonCreator, and @JsonTypeInfo for a subclass."
+                                + " If the handler does not need the value, give the field @JsonProperty(access = READ_ONLY)");
             }
         } catch (PayloadUnreadable e) {
             if (isHandled) {

@@ -77,6 +77,11 @@ final class KeyReader {
                             + " would be a key of its own; annotate a method that returns one spelling as a text");
         }
         String key = value.toString();
+        if (isValueClass(value) && partsOf(value).noneMatch(part -> key.equals(String.valueOf(part)))) {
+            throw new IllegalArgumentException(
+                    label + " is a boxed Kotlin value class, whose text differs from the key that the same value gives"
+                            + " unboxed; make the property non-null, or annotate a method that returns the plain value");
+        }
         // Object.toString() may differ between equal keys, which would lose their order.
         if (key.startsWith(value.getClass().getName() + "@")) {
             throw new IllegalArgumentException("%s is a %s, which has no toString(); use a text, a number or a UUID"
@@ -93,6 +98,12 @@ final class KeyReader {
                             .formatted(label, unstable.get().getClass().getTypeName()));
         }
         return key;
+    }
+
+    private static boolean isValueClass(Object value) {
+        return !PayloadClass.isOfJdk(value.getClass())
+                && Stream.of(value.getClass().getDeclaredAnnotations())
+                        .anyMatch(each -> each.annotationType().getName().equals("kotlin.jvm.JvmInline"));
     }
 
     /** Returns the text of an object that has neither {@code toString()} nor {@code hashCode()}. */

@@ -122,7 +122,7 @@ final class UnwrittenFields {
         List<String> lost = suspects.isEmpty() ? List.of() : lostOf(owner, suspects);
         if (!lost.isEmpty()) {
             throw new IllegalArgumentException("the JSON mapper does not write " + String.join(", ", lost)
-                    + "; use a record, give each field a public getter, or make it transient if it may be lost");
+                    + "; use a record, give each field a public getter, or give it @JsonIgnore if it may be lost");
         }
     }
 

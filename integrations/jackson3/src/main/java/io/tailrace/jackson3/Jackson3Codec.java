@@ -13,8 +13,11 @@ import tools.jackson.core.TokenStreamLocation;
 import tools.jackson.core.exc.StreamConstraintsException;
 import tools.jackson.core.exc.StreamReadException;
 import tools.jackson.databind.DeserializationFeature;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.MapperFeature;
 import tools.jackson.databind.ObjectMapper;
 import tools.jackson.databind.ObjectReader;
+import tools.jackson.databind.cfg.DateTimeFeature;
 import tools.jackson.databind.cfg.EnumFeature;
 import tools.jackson.databind.cfg.JsonNodeFeature;
 import tools.jackson.databind.cfg.MapperBuilder;
@@ -23,7 +26,9 @@ import tools.jackson.databind.exc.InvalidFormatException;
 import tools.jackson.databind.exc.InvalidTypeIdException;
 import tools.jackson.databind.exc.MismatchedInputException;
 import tools.jackson.databind.exc.ValueInstantiationException;
+import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.module.SimpleModule;
+import tools.jackson.databind.node.ObjectNode;
 
 /**
  * Deserializes JSON payloads to the Java types of their handlers with Jackson 3. In a handler jar, declare a subclass
@@ -34,11 +39,24 @@ public class Jackson3Codec implements PayloadCodec {
     private final ObjectReader reader;
     private final @Nullable ObjectMapper writer;
 
+    /** Sets no final field. It tells whether a payload is unreadable only because of such a field. */
+    private final @Nullable ObjectReader withoutFinalFields;
+
     /** Uses a copy of the mapper that neither rounds nor invents values, and ignores unknown fields. */
     public Jackson3Codec(ObjectMapper mapper) {
         writer = OmittedValues.withAllValues(mapper);
-        MapperBuilder<?, ?> builder = mapper.rebuild();
-        reader = builder.deserializerFactory(ExactNumberModifier.withOptionalNumbers(builder.deserializerFactory()))
+        // A final field would otherwise keep what its initializer gives, such as a new id at each attempt.
+        reader = readerOf(mapper.rebuild().enable(MapperFeature.ALLOW_FINAL_FIELDS_AS_MUTATORS), mapper);
+        withoutFinalFields = mapper.isEnabled(MapperFeature.ALLOW_FINAL_FIELDS_AS_MUTATORS)
+                ? null
+                : readerOf(mapper.rebuild(), mapper);
+    }
+
+    private static ObjectReader readerOf(MapperBuilder<?, ?> builder, ObjectMapper original) {
+        if (!original.deserializationConfig().hasExplicitTimeZone()) {
+            builder.disable(DateTimeFeature.ADJUST_DATES_TO_CONTEXT_TIME_ZONE);
+        }
+        return builder.deserializerFactory(ExactNumberModifier.withOptionalNumbers(builder.deserializerFactory()))
                 .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
                 .enable(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES)
                 .enable(EnumFeature.FAIL_ON_NUMBERS_FOR_ENUMS)
@@ -46,7 +64,9 @@ public class Jackson3Codec implements PayloadCodec {
                 .configure(JsonNodeFeature.USE_BIG_DECIMAL_FOR_FLOATS, true)
                 .configure(JsonNodeFeature.STRIP_TRAILING_BIGDECIMAL_ZEROES, false)
                 .addModule(new SimpleModule("tailrace-numbers").setDeserializerModifier(new ExactNumberModifier()))
-                .addModule(new SimpleModule("tailrace-fields").setDeserializerModifier(new RequiredFieldModifier()))
+                .addModule(new SimpleModule("tailrace-fields")
+                        .setDeserializerModifier(new RequiredFieldModifier(
+                                original.isEnabled(MapperFeature.ALLOW_FINAL_FIELDS_AS_MUTATORS))))
                 .build()
                 .reader(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
     }
@@ -55,6 +75,7 @@ public class Jackson3Codec implements PayloadCodec {
     public Jackson3Codec(ObjectReader reader) {
         this.reader = reader;
         this.writer = null;
+        this.withoutFinalFields = null;
     }
 
     @Override
@@ -64,7 +85,35 @@ public class Jackson3Codec implements PayloadCodec {
 
     @Override
     public <T> @Nullable T read(byte[] json, Class<T> type) {
-        return reader.forType(type).readValue(json);
+        try {
+            return reader.forType(type).readValue(json);
+        } catch (JacksonException failure) {
+            Mismatch mismatch = describe(failure);
+            if (withoutFinalFields == null || mismatch.problem() == Problem.UNKNOWN_CONSTANT) {
+                throw failure;
+            }
+            // Throws unless the cause is a final field. That one then keeps its initial value, and the others are set.
+            T lenient = withoutFinalFields.forType(type).readValue(json);
+            JsonNode rest = reader.readTree(json);
+            return remove(rest, mismatch.path()) ? read(JsonMapper.shared().writeValueAsBytes(rest), type) : lenient;
+        }
+    }
+
+    /** Removes the last member on the path. Returns false if there is none. */
+    private static boolean remove(JsonNode json, List<?> path) {
+        if (path.isEmpty()) {
+            return false;
+        }
+        JsonNode next = path.getFirst() instanceof Integer index
+                ? json.path(index)
+                : json.path(String.valueOf(path.getFirst()));
+        return remove(next, path.subList(1, path.size()))
+                || (json instanceof ObjectNode object && object.remove(String.valueOf(path.getFirst())) != null);
+    }
+
+    @Override
+    public boolean readsWhatItWrites() {
+        return writer != null;
     }
 
     @Override

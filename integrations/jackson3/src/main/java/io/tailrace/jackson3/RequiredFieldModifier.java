@@ -2,6 +2,7 @@ package io.tailrace.jackson3;
 
 import com.fasterxml.jackson.annotation.Nulls;
 import io.tailrace.executor.handler.PayloadCodec.Problem;
+import java.lang.reflect.Modifier;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -16,6 +17,7 @@ import tools.jackson.databind.deser.SettableBeanProperty;
 import tools.jackson.databind.deser.ValueDeserializerModifier;
 import tools.jackson.databind.deser.bean.BeanDeserializer;
 import tools.jackson.databind.deser.std.DelegatingDeserializer;
+import tools.jackson.databind.introspect.AnnotatedField;
 import tools.jackson.databind.introspect.AnnotatedMember;
 import tools.jackson.databind.introspect.BeanPropertyDefinition;
 import tools.jackson.databind.util.ClassUtil;
@@ -23,11 +25,18 @@ import tools.jackson.databind.util.ClassUtil;
 /**
  * Makes Jackson reject a payload that omits a primitive bean property, which would silently stay 0 or false. Jackson
  * itself checks only constructor parameters. A field with another initial value, or with {@code @JsonSetter(nulls =
- * …)}, is optional. So is one that the mapper leaves out when it writes.
+ * …)}, is optional. So is one that the mapper leaves out when it writes, or that only Tailrace's copy of the mapper sets.
  */
 final class RequiredFieldModifier extends ValueDeserializerModifier {
 
     private static final long serialVersionUID = 1L;
+
+    private final boolean requiresFinalFields;
+
+    /** @param requiresFinalFields whether the application's own mapper sets final fields that have no annotation */
+    RequiredFieldModifier(boolean requiresFinalFields) {
+        this.requiresFinalFields = requiresFinalFields;
+    }
 
     /** The fields that were set on the object being read; an attribute of the context. */
     private record AssignedFields(Set<String> names) {}
@@ -43,7 +52,10 @@ final class RequiredFieldModifier extends ValueDeserializerModifier {
         for (BeanPropertyDefinition field : bean.get().findProperties()) {
             SettableBeanProperty property = builder.findProperty(field.getFullName());
             AnnotatedMember getter = field.getAccessor();
-            if (property != null && getter != null && property.getType().isPrimitive()) {
+            if (property != null
+                    && getter != null
+                    && property.getType().isPrimitive()
+                    && (requiresFinalFields || field.isExplicitlyIncluded() || !isFinalField(property))) {
                 Nulls nulls = property.getMetadata().getValueNulls();
                 if ((nulls == null || nulls == Nulls.FAIL) && !OmittedValues.isOmitted(property, config)) {
                     getter.fixAccess(false);
@@ -62,6 +74,10 @@ final class RequiredFieldModifier extends ValueDeserializerModifier {
         return type.isPrimitive() && deserializer.handledType() != null
                 ? new OmittedValues.PrimitiveDeserializer(deserializer, type, false)
                 : wrap(deserializer);
+    }
+
+    private static boolean isFinalField(SettableBeanProperty property) {
+        return property.getMember() instanceof AnnotatedField field && Modifier.isFinal(field.getModifiers());
     }
 
     private static ValueDeserializer<?> wrap(ValueDeserializer<?> deserializer) {

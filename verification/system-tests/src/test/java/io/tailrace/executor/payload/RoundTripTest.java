@@ -176,7 +176,7 @@ class RoundTripTest {
         Line line = new Line(1, 4711);
         for (Object payload : List.of(line, new Order(Map.of("a", List.of(new Line(2, 0), line))))) {
             assertThatThrownBy(() -> write(handlersOf(payload.getClass()), payload))
-                    .hasMessageContainingAll("Line.cents", "transient")
+                    .hasMessageContainingAll("Line.cents", "READ_ONLY")
                     .hasMessageNotContaining("4711");
             write(Handlers.none(), payload);
         }
@@ -192,14 +192,13 @@ class RoundTripTest {
     }
 
     @Test
-    void refusesACollectionThatOnlyJackson2FillsThroughItsGetter() {
+    void fillsAFinalCollection() throws Exception {
         Basket basket = new Basket();
         basket.getItems().add("teapot");
-        if (codec instanceof Jackson3Codec) {
-            assertThatThrownBy(() -> write(handlersOf(Basket.class), basket)).hasMessageContaining("Basket.items");
-        } else {
-            write(handlersOf(Basket.class), basket);
-        }
+        write(handlersOf(Basket.class), basket);
+        assertThat(read(codec, codec.write(basket), Basket.class))
+                .usingRecursiveComparison()
+                .isEqualTo(basket);
     }
 
     @Test

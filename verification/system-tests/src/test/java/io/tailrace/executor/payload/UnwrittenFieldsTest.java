@@ -67,7 +67,7 @@ class UnwrittenFieldsTest {
             }
             for (int count = 0; count < 2; count++) {
                 assertThatThrownBy(() -> RowType.toCommand(new Charge(1200), mapper))
-                        .hasMessageContainingAll("Charge.cents", "getter", "transient")
+                        .hasMessageContainingAll("Charge.cents", "getter", "@JsonIgnore")
                         .hasMessageNotContainingAny("orderId", "1200");
             }
         }
