@@ -112,7 +112,7 @@ public final class ConnectFailure extends SQLException {
                 error);
     }
 
-    static ConnectFailure of(SourceConfig source, String user, SQLException error) {
+    static ConnectFailure of(SourceConfig source, String user, String password, SQLException error) {
         String errorText = errorText(error);
         String state = Objects.requireNonNullElse(error.getSQLState(), "08001");
         if (errorText.contains("unsupported startup parameter: replication")) {
@@ -124,6 +124,11 @@ public final class ConnectFailure extends SQLException {
         String fix = fromServer(error)
                 ? fixForServer(state, errorText, source, user)
                 : fixForDriver(state, errorText, error);
+        if (PASSWORD_FIX.equals(fix) && !password.equals(password.stripTrailing())) {
+            fix =
+                    "the password ends in white space, such as a blank last line of its file, which counts as a part of it; "
+                            + fix;
+        }
         if (fix != null) {
             ConnectFailure failure = refused(source, user, error, fix);
             failure.unverified =

@@ -185,7 +185,7 @@ public final class Sessions {
         }
     }
 
-    private ConnectFailure toConnectFailure(SQLException error, String user) throws SQLException {
+    private ConnectFailure toConnectFailure(SQLException error, String user, String password) throws SQLException {
         if (overrides.containsKey("replication") && "42501".equals(error.getSQLState())) {
             try (Connection plain = of(source, purpose).login()) {
                 return ConnectFailure.refused(
@@ -196,7 +196,7 @@ public final class Sessions {
                                 .replicationAdvice(user));
             }
         }
-        return ConnectFailure.of(source, user, error);
+        return ConnectFailure.of(source, user, password, error);
     }
 
     private BaseConnection login() throws SQLException {
@@ -216,7 +216,7 @@ public final class Sessions {
             Connection connection = new Driver().connect(source.jdbcUrl(), properties);
             return (BaseConnection) Objects.requireNonNull(connection);
         } catch (SQLException e) {
-            throw toConnectFailure(e, properties.getProperty("user", ""));
+            throw toConnectFailure(e, properties.getProperty("user", ""), properties.getProperty("password", ""));
         } catch (RuntimeException interrupted) {
             throw new SQLException("cannot connect to PostgreSQL: " + interrupted.getMessage(), "08001", interrupted);
         }

@@ -362,6 +362,9 @@ final class ConfigSection {
                 || (path.startsWith("source") && name.matches("(?i).*(url|uri|dsn)"))) {
             return "is not known: a source " + AddressParser.URL_NOT_ALLOWED;
         }
+        if (path.startsWith("source") && name.matches("(?i)db[-_]?(name)?")) {
+            return "is not known; did you mean " + pathOf("database") + "?";
+        }
         if (path.startsWith("inbound.") && name.matches("(?i)kafka.*|bootstrap.*|brokers?|cluster|servers")) {
             return "is not known: an inbound can read only this service's own Kafka cluster; copy the sender's"
                     + " topics into this cluster, for example with MirrorMaker";

@@ -86,6 +86,14 @@ class PastedSettingsTest {
     }
 
     @Test
+    void nameOfTheDatabaseAsLibpqCallsItSuggestsItsKey() {
+        assertThat(problems(minimalWith("source.dbname", "shop")))
+                .singleElement()
+                .asString()
+                .contains("did you mean source.database?");
+    }
+
+    @Test
     void missingSpaceAfterColonDoesNotLeakValue() {
         assertThat(problems(minimalWith("source.password:s3cret", "")))
                 .singleElement()

@@ -13,6 +13,7 @@ import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
+import org.yaml.snakeyaml.DumperOptions.FlowStyle;
 import org.yaml.snakeyaml.LoaderOptions;
 import org.yaml.snakeyaml.Yaml;
 import org.yaml.snakeyaml.error.MarkedYAMLException;
@@ -53,7 +54,7 @@ public record YamlTree(Map<String, ?> root, Map<String, Integer> lines) {
         if (!(documents.get(0) instanceof MappingNode top)) {
             throw new InvalidConfigException(name + ": must contain one setting per line, such as 'namespace: shop'");
         }
-        TreeBuilder builder = new TreeBuilder(name);
+        TreeBuilder builder = new TreeBuilder(name, text);
         Map<String, @Nullable Object> root = builder.mapping("", top);
         root.keySet().removeIf(key -> key.startsWith("x-"));
         if (documents.size() > 1) {
@@ -93,21 +94,48 @@ public record YamlTree(Map<String, ?> root, Map<String, Integer> lines) {
     private static final class TreeBuilder {
 
         private final String name;
+        private final String document;
         private final Map<String, Integer> lines = new HashMap<>();
         private final List<Problem> problems = new ArrayList<>();
         private int visited;
 
-        TreeBuilder(String name) {
+        TreeBuilder(String name, String document) {
             this.name = name;
+            this.document = document;
         }
 
         Map<String, @Nullable Object> mapping(String path, MappingNode node) {
             Map<String, @Nullable Object> mapping = new LinkedHashMap<>();
+            for (int i = 1; i < node.getValue().size(); i++) {
+                NodeTuple before = node.getValue().get(i - 1);
+                if (node.getFlowStyle() == FlowStyle.FLOW
+                        && before.getKeyNode() instanceof ScalarNode key
+                        && isRestOfValue(before.getValueNode(), node.getValue().get(i))) {
+                    report(
+                            childPath(path, key.getValue()),
+                            key,
+                            "has a comma, which ends its value within { }; " + YamlAdvice.QUOTE);
+                    // The further keys may be pieces of a password, so no message may name them.
+                    return mapping;
+                }
+            }
             entries(path, node).forEach((key, entry) -> {
                 lines.put(childPath(path, key), line(entry.getKeyNode()));
                 mapping.put(key, value(childPath(path, key), entry.getValueNode()));
             });
             return mapping;
+        }
+
+        /** YAML reads the {@code b} of <code>{password: a,b}</code> as a key without a colon, and so without a value. */
+        private boolean isRestOfValue(Node value, NodeTuple next) {
+            return value instanceof ScalarNode scalar
+                    && scalar.isPlain()
+                    && next.getValueNode() instanceof ScalarNode empty
+                    && empty.isPlain()
+                    && empty.getStartMark().getIndex() == empty.getEndMark().getIndex()
+                    && document.codePointBefore(document.offsetByCodePoints(
+                                    0, empty.getEndMark().getIndex()))
+                            != ':';
         }
 
         /** A mapping's own keys take precedence over merged ones, and earlier merges over later ones. */

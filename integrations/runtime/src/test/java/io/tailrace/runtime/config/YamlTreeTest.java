@@ -38,6 +38,19 @@ class YamlTreeTest {
     }
 
     @Test
+    void commaInAnUnquotedValueDoesNotPrintTheRest() {
+        for (String password : List.of("ab,s3cret", "ab, s3cret ", "ab,s3cret,s3cret", "ab,s3cret:x")) {
+            assertThatThrownBy(() -> YamlTree.parse("f.yml", "source: {password: %s, user: app}".formatted(password)))
+                    .hasMessageContainingAll("source.password", "has a comma", "quote")
+                    .hasMessageNotContaining("s3cret");
+        }
+        for (String valid :
+                List.of("{user: app, password: }", "{user: app, password:}", "{user: app, password:, a: b}")) {
+            assertThat(YamlTree.parse("f.yml", "source: " + valid).lines()).containsKey("source.password");
+        }
+    }
+
+    @Test
     void refusesAPayloadThatLacksTheSpaceAfterAColon() {
         assertThatThrownBy(() -> YamlTree.parse("f.yml", "schedules: {report: {payload: {days:7}}}"))
                 .hasMessageContaining("with a space after the colon")

@@ -146,6 +146,8 @@ class PostgresLoginTest {
     @Test
     void loginErrorNamesCauseAndConfigurationKey() throws Exception {
         assertRefused(config("user", "app", "password", "wrong"), "password authentication failed", "source.password");
+        assertRefused(
+                config("user", "app", "password", "wrong\n"), "password authentication failed", "ends in white space");
         assertRefused(config("user", "app"), "no password", "source.password");
         assertRefused(config("user", "stranger"), "no pg_hba.conf entry", "source.sslmode");
         assertRefused(config("database", "other"), "does not exist", "source.database");
