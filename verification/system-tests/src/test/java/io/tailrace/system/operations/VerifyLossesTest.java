@@ -1,5 +1,6 @@
 package io.tailrace.system.operations;
 
+import static io.tailrace.operations.verify.Verdict.CANCELLED;
 import static io.tailrace.operations.verify.Verdict.DEAD;
 import static io.tailrace.operations.verify.Verdict.DELIVERED;
 import static io.tailrace.operations.verify.Verdict.WAITING;
@@ -520,10 +521,11 @@ class VerifyLossesTest {
 
             pipeline.startExecutor();
             pipeline.awaitStream(BILLING);
+            pipeline.parts.run("subscriptions forget billing --pattern sales.paid --why removed");
             UUID afterPattern = pipeline.app.insertEvent("sales.paid", "order-1", 4);
             pipeline.app.insertEvent("sales.lead", "order-1", 5);
             pipeline.awaitClean(Topics.EVENTS, Map.of(DELIVERED, 5L));
-            pipeline.awaitClean(BILLING, Map.of(DELIVERED, 3L));
+            pipeline.awaitClean(BILLING, Map.of(DELIVERED, 2L, CANCELLED, 1L));
             for (UUID other : List.of(beforePattern, afterPattern)) {
                 assertThat(pipeline.parts.run("trace " + other)).doesNotContain(BILLING);
             }
