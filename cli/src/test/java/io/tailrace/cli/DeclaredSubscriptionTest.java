@@ -166,7 +166,10 @@ class DeclaredSubscriptionTest {
                 stack.bootstrapServers(),
                 "topics: {partitions: 1}\nsubscriptions: {billing: {events: [sales.placed]}}");
         TailraceConfig config = migrate(stack, file);
-        try (Tailrace application = application(file).parts(PartType.values()).start()) { awaitReady(application); assertThat(Discovery.RECORDED.complete(config.subscribing(List.of()))
+        try (Tailrace application = application(file).parts(PartType.values()).start()) {
+            awaitReady(application);
+            assertThat(Discovery.RECORDED
+                            .complete(config.subscribing(List.of()))
                             .subscriptionNames())
                     .containsExactly("billing");
         }

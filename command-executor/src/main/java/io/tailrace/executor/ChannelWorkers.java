@@ -121,8 +121,11 @@ final class ChannelWorkers implements AutoCloseable {
         WorkerCounts workers = handlers.hasWebhook()
                 ? WorkerCounts.ofOneWebhook(config.executor().workers())
                 : WorkerCounts.of(
-                        config.executor().workers(),
-                        handlers.handlers().transactions().isPresent());
+                                config.executor().workers(),
+                                handlers.handlers().transactions().isPresent())
+                        .withExternal(config.executor()
+                                .externalWorkers()
+                                .orElse(config.executor().workers()));
         KeyedWorkerPool queues =
                 closeOnStop(new KeyedWorkerPool(workers, handlers::isExternal, name, row -> endpointOf(handlers, row)));
         workerPool = queues;

@@ -22,6 +22,7 @@ import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.inbound.Receiver;
 import io.tailrace.executor.metrics.EndpointMetrics;
 import io.tailrace.executor.metrics.HandlerMetrics;
+import io.tailrace.executor.queue.WorkerCounts;
 import io.tailrace.executor.run.Channel;
 import io.tailrace.executor.run.ChannelHandlers;
 import io.tailrace.executor.run.KnownSecrets;
@@ -218,8 +219,12 @@ public final class ExecutorPart implements Part {
         CommandTopics commandTopics =
                 new CommandTopics(config, workers.closeOnStop(new TopicView(config.kafka(), REFRESH_INTERVAL)));
         List<SubscriptionConfig> handled = handledSubscriptions(webhooks.keySet());
-        List<Integer> workerCounts = Stream.concat(
-                        Stream.of(config.executor().workers()), handled.stream().map(SubscriptionConfig::workers))
+        List<WorkerCounts> workerCounts = Stream.concat(
+                        Stream.of(WorkerCounts.of(config.executor().workers(), false)),
+                        handled.stream()
+                                .map(each -> each.webhook().isPresent()
+                                        ? WorkerCounts.ofOneWebhook(each.workers())
+                                        : WorkerCounts.of(each.workers(), false)))
                 .toList();
         ExecutorPool pool =
                 ExecutorPool.open(config.source(), Channel.transactionLimit(config.executor()), workerCounts);

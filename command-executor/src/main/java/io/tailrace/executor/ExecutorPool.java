@@ -60,15 +60,15 @@ final class ExecutorPool extends HikariDataSource {
     /**
      * Succeeds even while the database is down.
      *
-     * @param workers the configured number of each channel
+     * @param workers those of each channel
      */
-    static ExecutorPool open(SourceConfig source, Duration transactionLimit, List<Integer> workers) {
+    static ExecutorPool open(SourceConfig source, Duration transactionLimit, List<WorkerCounts> workers) {
         // Detects an unreachable server. By then the transaction limit has ended the transaction on the server.
         DataSource logins = Sessions.of(source, SessionPurpose.WORKER)
                 .socketTimeout(transactionLimit.plus(SOCKET_TIMEOUT_MARGIN))
                 .dataSource(KEEPALIVES);
         int maxConnections = workers.stream()
-                .mapToInt(each -> WorkerCounts.of(each, false).connections() + BACKGROUND_CONNECTIONS)
+                .mapToInt(each -> each.connections() + BACKGROUND_CONNECTIONS)
                 .sum();
         ExecutorPool pool = new ExecutorPool(source.name(), logins, maxConnections);
         pool.shrinker.startAfter(SHRINK_INTERVAL);

@@ -15,6 +15,7 @@ import io.tailrace.contract.route.OnDeadLetter;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 
 /** Builds executor test configurations with two partitions and short timeouts. */
 public final class ExecutorTestConfigs {
@@ -76,7 +77,8 @@ public final class ExecutorTestConfigs {
                 ExecutorConfig.EXTERNAL_LEASE,
                 Map.of(),
                 DeadLetterPolicy.of(OnDeadLetter.AUTO),
-                Duration.ZERO);
+                Duration.ZERO,
+                OptionalInt.empty());
     }
 
     /** Returns an unsigned webhook of the command {@code billing.notify}. */
@@ -98,5 +100,22 @@ public final class ExecutorTestConfigs {
                 Optional.empty(),
                 allowPrivate,
                 WebhookConfig.ServerErrors.FAIL);
+    }
+
+    static ExecutorConfig withExternalWorkers(int count, Duration lease) {
+        ExecutorConfig usual = executor(4);
+        return new ExecutorConfig(
+                usual.workers(),
+                usual.retry(),
+                usual.retryByName(),
+                usual.handlerTimeout(),
+                usual.onMissingHandler(),
+                usual.stopTimeout(),
+                usual.switchedOff(),
+                lease,
+                usual.webhooks(),
+                usual.onDeadLetter(),
+                usual.missingHandlerTimeout(),
+                OptionalInt.of(count));
     }
 }

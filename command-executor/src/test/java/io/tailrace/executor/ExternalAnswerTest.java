@@ -51,27 +51,29 @@ class ExternalAnswerTest {
                 command.schedule(new MailReceipt("o-1"), Duration.ofHours(1));
                 // The running command has this key too.
                 command.schedule(Command.of("charge").dedup("o-1", OnDuplicate.REJECT), Duration.ofHours(1));
-                assertThatThrownBy(() -> command.publish(Event.of("bank.charged").json("{cents")))
+                assertThatThrownBy(
+                                () -> command.publish(Event.of("bank.charged").json("{cents")))
                         .hasMessageContaining("not valid JSON");
-                assertThatThrownBy(() -> command.schedule(new Charged("o-1", 1))).hasMessageContaining("not a command");
+                assertThatThrownBy(() -> command.schedule(new Charged("o-1", 1)))
+                        .hasMessageContaining("not a command");
                 assertThat(shop.count(EVENTS)).isZero();
                 return Result.success();
             }));
             UUID id = UUID.randomUUID();
             stack.execute("""
                     INSERT INTO tailrace.internal_command (id, command_name, dedup_key, tenant_id, user_id, traceparent)
-                    VALUES ('%s', 'charge', 'o-1', 'north', 'u7', '00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01')"""
-                    .formatted(id));
+                    VALUES ('%s', 'charge', 'o-1', 'north', 'u7', '00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01')""".formatted(id));
             shop.sendDue(id, "charge", null, 0);
 
             assertThat(shop.awaitStatus(id, "COMPLETED")).containsEntry("attempts", "0");
             String withCompletion = """
-                     a WHERE a.causation_id = '%1$s' AND a.tenant_id = 'north' AND a.user_id = 'u7'
+                    \sa WHERE a.causation_id = '%1$s' AND a.tenant_id = 'north' AND a.user_id = 'u7'
                        AND a.traceparent LIKE '00-0af7651916cd43dd8448eb211c80319c-%%'
                        AND a.xmin::text = (SELECT xmin::text FROM tailrace.internal_command WHERE id = '%1$s')""".formatted(id);
             assertThat(shop.count(EVENTS + withCompletion + " AND ordering_key = 'o-1' AND payload->>'cents' = '990'"))
                     .isOne();
-            assertThat(shop.count(COMMANDS + withCompletion + " AND run_at > now() + '50 minutes'")).isEqualTo(2);
+            assertThat(shop.count(COMMANDS + withCompletion + " AND run_at > now() + '50 minutes'"))
+                    .isEqualTo(2);
             assertThatThrownBy(() -> calls.getFirst().publish(new Charged("o-1", 1)))
                     .hasMessageContaining("already returned");
         }
@@ -123,7 +125,7 @@ class ExternalAnswerTest {
                         return Result.success();
                     }),
                     answering("duplicates", command -> {
-                        command.schedule(Command.of("sync").dedup("taken", OnDuplicate.REJECT));
+                        command.schedule(Command.of("sync").dedupAcrossTenants("taken", OnDuplicate.REJECT));
                         return Result.success();
                     }));
 
@@ -141,6 +143,35 @@ class ExternalAnswerTest {
     }
 
     @Test
+    void answerWaitsForADuplicateThatIsRunning(Stack stack) throws Exception {
+        try (ExecutorFixture shop = ExecutorFixture.open(stack)) {
+            CountDownLatch done = new CountDownLatch(1);
+            shop.executor(
+                    answering("sync", _ -> {
+                        done.await();
+                        return Result.success();
+                    }),
+                    answering("charge", command -> {
+                        command.schedule(Command.of("sync").dedupAcrossTenants("all", OnDuplicate.IGNORE));
+                        return Result.success();
+                    }));
+            UUID twin = shop.insert("sync", null);
+            stack.execute("UPDATE tailrace.internal_command SET dedup_key = 'all'");
+            shop.sendDue(twin, "sync", null, 0);
+            shop.awaitUntil(() -> calls.size() == 1);
+            UUID id = shop.sendDue("charge", null);
+            shop.awaitUntil(() -> shop.row(id).get("last_error") != null);
+
+            done.countDown();
+
+            shop.awaitStatus(id, "COMPLETED");
+            assertThat(calls).hasSize(2);
+            assertThat(shop.count(COMMANDS + " WHERE command_name = 'sync' AND status = 'PENDING'"))
+                    .isOne();
+        }
+    }
+
+    @Test
     void answerWaitsForAGrantAndHoldsUpFurtherCalls(Stack stack) throws Exception {
         try (ExecutorFixture shop = ExecutorFixture.open(stack)) {
             // The fixture's executor is a superuser, so the role that lacks the privilege is that of a trigger.
@@ -150,8 +181,7 @@ class ExternalAnswerTest {
                     CREATE FUNCTION public.audit() RETURNS trigger LANGUAGE plpgsql SECURITY DEFINER
                         AS 'BEGIN INSERT INTO public.audit VALUES (NEW.id); RETURN NEW; END';
                     ALTER FUNCTION public.audit OWNER TO %1$s;
-                    CREATE TRIGGER audit AFTER INSERT ON tailrace.outbox FOR EACH ROW EXECUTE FUNCTION public.audit()"""
-                    .formatted(role));
+                    CREATE TRIGGER audit AFTER INSERT ON tailrace.outbox FOR EACH ROW EXECUTE FUNCTION public.audit()""".formatted(role));
             shop.executor(answering("charge", _ -> Result.success()));
             int commands = 10;
             for (int i = 0; i < commands; i++) {

@@ -21,6 +21,7 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -93,6 +94,41 @@ class ExternalHandlerTest {
             assertThat(shop.repliesTo(id, 1).get(0)).containsEntry("tailrace-kind", "done");
             assertThat(concurrency).containsExactly(1);
             shop.awaitAllCommitted();
+        }
+    }
+
+    @Test
+    void manyWorkersKeepTheirLeasesOnFewConnections(Stack stack) throws Exception {
+        int workers = 256;
+        try (ExecutorFixture shop =
+                ExecutorFixture.open(stack, ExecutorTestConfigs.withExternalWorkers(workers, Duration.ofSeconds(9)))) {
+            AtomicInteger runs = new AtomicInteger();
+            CountDownLatch done = new CountDownLatch(1);
+            List<UUID> ids = new ArrayList<>();
+            try (Connection connection = stack.connect()) {
+                for (int i = 0; i < workers + 10; i++) {
+                    ids.add(ExecutorFixture.insert(connection, "call", null));
+                }
+            }
+            shop.executor(external("call", Optional.of(Duration.ofHours(1)), _ -> {
+                runs.incrementAndGet();
+                done.await();
+                return Result.success();
+            }));
+            shop.sendDue(ids, "call", null);
+            shop.awaitUntil(() -> runs.get() >= workers);
+
+            String latest = queryText(shop, "SELECT max(claimed_until) FROM tailrace.internal_command");
+            shop.awaitCount(
+                    "SELECT least(count(*), %d) FROM tailrace.internal_command WHERE claimed_until > '%s'::timestamptz + '6 s'"
+                            .formatted(workers, latest),
+                    workers);
+            assertThat(shop.count("SELECT count(*) FROM pg_stat_activity WHERE datname = current_database()"))
+                    .isLessThan(16);
+            done.countDown();
+
+            shop.awaitCount("SELECT count(*) FROM tailrace.internal_command WHERE status = 'COMPLETED'", ids.size());
+            assertThat(runs).hasValue(ids.size());
         }
     }
 
@@ -268,6 +304,8 @@ class ExternalHandlerTest {
                     .containsEntry("attempts", "0")
                     .containsEntry("turn", "0")
                     .containsEntry("claim_token", null);
+            // The call may have had its effect, which a trace must tell after a cancellation.
+            assertThat(shop.count("SELECT unavailable FROM tailrace.run_log")).isOne();
             shop.executor(external("call", _ -> Result.success()));
             assertThat(shop.awaitStatus(id, "COMPLETED")).containsEntry("attempts", "0");
         }

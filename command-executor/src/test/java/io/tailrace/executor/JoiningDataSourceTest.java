@@ -30,6 +30,7 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import org.hibernate.SessionFactory;
 import org.hibernate.cfg.Configuration;
 import org.jdbi.v3.core.Jdbi;
@@ -39,6 +40,8 @@ import org.jooq.impl.DSL;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.postgresql.PGConnection;
 
 /** Libraries that open their own transactions on a {@link JoiningDataSource} write in the row's. */
@@ -164,6 +167,112 @@ class JoiningDataSourceTest {
 
         assertThat(notes("")).containsExactly("committed", "switched");
         assertThatThrownBy(() -> Sql.run(retained.get(), INSERT, "late")).hasMessageContaining("after its handler");
+    }
+
+    @Test
+    void localSettingsEndWithTheirTransaction() throws Exception {
+        String role = stack.database() + "_tenant";
+        stack.execute("CREATE ROLE " + role);
+        pool.setConnectionInitSql("SET app.region = 'of the pool'");
+        String read = "SELECT concat_ws(' ', current_setting('search_path'), current_setting('timezone'), current_user,"
+                + " current_setting('app.region'), nullif(current_setting('app.tenant', true), ''))";
+        DSLContext jooq = DSL.using(joining, SQLDialect.POSTGRES);
+        List<Consumer<DSLContext>> changes = List.of(
+                sql -> sql.setLocal(DSL.name("search_path"), DSL.val("north")).execute(),
+                sql -> sql.execute("/* so */ set local TIME ZONE 'Asia/Tokyo'; SET LOCAL app.\"region\" TO 'east'"),
+                sql -> sql.fetch("SELECT set_config('app.tenant', ?, true)", "north"),
+                sql -> sql.fetch("SELECT ?, set_config(?, ?, true)", "first", "app.region", "west"),
+                sql -> sql.batch("SET LOCAL SCHEMA 'north'", "SET LOCAL ROLE " + role)
+                        .execute());
+        handle("bill", command -> {
+            Object before = jooq.fetchValue(read);
+            for (Consumer<DSLContext> change : changes) {
+                jooq.transaction(first -> {
+                    change.accept(first.dsl());
+                    assertThat(first.dsl().fetchValue(read)).isNotEqualTo(before);
+                });
+                assertThatThrownBy(() -> jooq.transaction(undone -> {
+                            assertThat(undone.dsl().fetchValue(read)).isEqualTo(before);
+                            change.accept(undone.dsl());
+                            decline();
+                        }))
+                        .hasMessage("declined");
+                assertThat(jooq.fetchValue(read)).isEqualTo(before);
+                change.accept(jooq);
+                assertThat(DSL.using(command.connection()).fetchValue(read)).isEqualTo(before);
+            }
+        });
+        start();
+
+        UUID id = fixture.sendDue("bill", null);
+
+        fixture.awaitUntil(() ->
+                fixture.row(id).get("last_error") != null || fixture.row(id).get("completed_at") != null);
+        assertThat(fixture.row(id)).containsEntry("last_error", null).containsEntry("status", "COMPLETED");
+    }
+
+    @Test
+    void deferredTriggerSeesTheSettingsOfTheLastTransactionButALaterRowDoesNot() throws Exception {
+        stack.execute("""
+                CREATE TABLE sale (n integer);
+                CREATE FUNCTION note_tenant() RETURNS trigger LANGUAGE plpgsql
+                    AS $$BEGIN INSERT INTO note VALUES ('deferred ' || current_setting('app.tenant')); RETURN NULL; END$$;
+                CREATE CONSTRAINT TRIGGER late AFTER INSERT ON sale INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION note_tenant()""");
+        class Sales {
+            @OnCommand(name = "sell", sharesTransaction = true)
+            void sell() {
+                Jdbi.create(joining).useTransaction(handle -> {
+                    handle.execute(
+                            "INSERT INTO note VALUES ('found ' || coalesce(current_setting('app.tenant', true), ''))");
+                    handle.execute("SET LOCAL app.tenant = 'north'");
+                    handle.execute("INSERT INTO sale VALUES (1)");
+                });
+            }
+        }
+        for (int i = 0; i < 60; i++) {
+            fixture.sendDue("sell", null);
+        }
+        handlers.addMethods(new Sales());
+        start();
+
+        fixture.awaitCount("SELECT count(*) FROM sale", 60);
+
+        assertThat(fixture.count("SELECT count(DISTINCT xmin::text) FROM tailrace.internal_command"))
+                .isLessThan(60);
+        assertThat(notes("")).containsOnly("deferred north", "found ");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void roleThatIsLeftInForceIsAnOrdinaryFailure(boolean isLent) throws Exception {
+        String role = stack.database() + "_tenant";
+        stack.execute("CREATE ROLE " + role);
+        Work leave = command -> {
+            if (isLent) {
+                Jdbi.create(joining).useTransaction(handle -> handle.execute("SET LOCAL ROLE " + role));
+            } else {
+                Sql.run(command.connection(), "SET LOCAL ROLE " + role);
+            }
+        };
+        Handlers.Builder builder = (isLent ? handlers : Handlers.builder())
+                .add(EffectHandlers.handler("bill", command -> {
+                    leave.run(command);
+                    if (command.attempt() > 1) {
+                        Sql.run(command.connection(), "SET LOCAL ROLE NONE");
+                    }
+                    return Result.success();
+                }));
+        fixture.executor(fixture.config, new SimpleMeterRegistry(), builder.build());
+
+        UUID id = fixture.sendDue("bill", null);
+
+        var retry = fixture.replyRecordsTo(id, 1).getFirst();
+        assertThat(fixture.row(id)).containsEntry("attempts", "1");
+        assertThat(fixture.row(id).get("last_error"))
+                .contains("restore the role before returning")
+                .doesNotContain("GRANT");
+        fixture.dispatch(retry);
+        fixture.awaitStatus(id, "COMPLETED");
     }
 
     @Test

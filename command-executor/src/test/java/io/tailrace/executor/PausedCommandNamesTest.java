@@ -22,6 +22,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -463,6 +464,7 @@ class PausedCommandNamesTest {
                 ExecutorConfig.EXTERNAL_LEASE,
                 Map.of(),
                 DeadLetterPolicy.of(OnDeadLetter.AUTO),
-                Duration.ZERO);
+                Duration.ZERO,
+                OptionalInt.empty());
     }
 }

@@ -18,6 +18,7 @@ import io.tailrace.contract.record.RecordKind;
 import io.tailrace.executor.handler.ExternalHandler;
 import io.tailrace.executor.handler.Result;
 import io.tailrace.executor.metrics.ExecutorMetrics;
+import io.tailrace.executor.queue.WorkerCounts;
 import io.tailrace.executor.scrub.SecretScrubber;
 import io.tailrace.kafka.client.ClientSettings;
 import io.tailrace.kafka.client.KafkaClients;
@@ -85,7 +86,7 @@ class ScrubberTest {
                             .build());
             router.flush();
             Duration limit = Duration.ofSeconds(30);
-            try (HikariDataSource pool = ExecutorPool.open(config.source(), limit, List.of(4));
+            try (HikariDataSource pool = ExecutorPool.open(config.source(), limit, List.of(WorkerCounts.of(4, false)));
                     SecretScrubber scrubber = new SecretScrubber(
                             config, pool, new ExecutorMetrics(registry, "shop", "commands", 1), Clock.systemUTC())) {
                 scrubber.start();
@@ -158,8 +159,10 @@ class ScrubberTest {
             UUID done = insertEvent(stack, "sales.placed");
             sendDone(router, config, Topics.EVENTS, headers(done, "sales.placed", config.ceSource()));
             router.flush();
-            try (HikariDataSource pool = ExecutorPool.open(config.source(), Duration.ofSeconds(30), List.of(4));
-                    HikariDataSource closed = ExecutorPool.open(config.source(), Duration.ofSeconds(30), List.of(4))) {
+            try (HikariDataSource pool = ExecutorPool.open(
+                            config.source(), Duration.ofSeconds(30), List.of(WorkerCounts.of(4, false)));
+                    HikariDataSource closed = ExecutorPool.open(
+                            config.source(), Duration.ofSeconds(30), List.of(WorkerCounts.of(4, false)))) {
                 closed.close();
                 try (SecretScrubber scrubber = new SecretScrubber(
                         config, closed, new ExecutorMetrics(registry, "shop", "commands", 1), Clock.systemUTC())) {
@@ -202,7 +205,8 @@ class ScrubberTest {
                     .forEach((id, name) ->
                             sendDone(router, config, Topics.EVENTS, headers(id, "sales." + name, config.ceSource())));
             router.flush();
-            try (HikariDataSource pool = ExecutorPool.open(config.source(), Duration.ofSeconds(30), List.of(4))) {
+            try (HikariDataSource pool =
+                    ExecutorPool.open(config.source(), Duration.ofSeconds(30), List.of(WorkerCounts.of(4, false)))) {
                 try (SecretScrubber first = new SecretScrubber(
                         config, pool, new ExecutorMetrics(registry, "shop", "commands", 1), Clock.systemUTC())) {
                     first.start();
@@ -246,7 +250,8 @@ class ScrubberTest {
             }
             router.flush();
             List<AtomicInteger> failures = new CopyOnWriteArrayList<>();
-            try (HikariDataSource pool = ExecutorPool.open(config.source(), Duration.ofSeconds(30), List.of(4));
+            try (HikariDataSource pool = ExecutorPool.open(
+                            config.source(), Duration.ofSeconds(30), List.of(WorkerCounts.of(4, false)));
                     SecretScrubber scrubber = new SecretScrubber(
                             config,
                             countingRollbacks(pool, failures),

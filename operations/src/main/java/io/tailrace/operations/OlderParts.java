@@ -61,7 +61,8 @@ public final class OlderParts {
                     .filter(each -> each.partition() == Resolution.DETAIL.partition())
                     .toList();
             if (details.isEmpty() || !config.topics().history()) {
-                LOG.warn("Parts of an older release must not run now. That cannot be checked, because no history is recorded");
+                LOG.warn(
+                        "Parts of an older release must not run now. That cannot be checked, because no history is recorded");
             }
             Map<TopicPartition, Long> recent = details.isEmpty()
                     ? Map.of()
@@ -80,11 +81,11 @@ public final class OlderParts {
                         }));
             }
         } catch (TopicAuthorizationException _) {
-            throw new StartRefused(("this Kafka user may not read %s, which tells whether a part of an older release still"
-                    + " runs. Grant Read and Describe on that topic, and run this command again").formatted(topic));
+            throw new StartRefused(
+                    ("this Kafka user may not read %s, which tells whether a part of an older release still"
+                                    + " runs. Grant Read and Describe on that topic, and run this command again")
+                            .formatted(topic));
         }
         return running;
     }
-
-    
 }

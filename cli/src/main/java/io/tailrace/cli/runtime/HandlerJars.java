@@ -138,7 +138,8 @@ public record HandlerJars(Handlers handlers, List<String> warnings) {
                 executor.externalLease(),
                 executor.webhooks(),
                 executor.onDeadLetter(),
-                executor.missingHandlerTimeout()));
+                executor.missingHandlerTimeout(),
+                executor.externalWorkers()));
     }
 
     private static List<String> inspect(List<Path> entries, HandlerJarScanner inspection) {

@@ -1,8 +1,8 @@
 package io.tailrace.executor.claim;
 
-import io.tailrace.contract.record.Reason;
 import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.name.Topics;
+import io.tailrace.contract.record.Reason;
 import io.tailrace.contract.retry.ErrorDetails;
 import io.tailrace.executor.claim.RowDecision.ClaimAgain;
 import io.tailrace.executor.claim.RowDecision.Complete;
@@ -133,7 +133,15 @@ public final class CommandTable extends RowTable {
             // A cancellation would hide that the call has succeeded.
             case MarkDead dead when dead.reason() != Reason.ANSWER_REFUSED -> used = dead.attemptsUsed();
             case Wait wait when wait.attemptsUsed() > 0 -> used = wait.attemptsUsed();
-            case RunHandler _, Complete _, Report _, Forward _, Wait _, Pause _, MarkDead _, Readmit _, ClaimAgain _ -> {
+            case RunHandler _,
+                    Complete _,
+                    Report _,
+                    Forward _,
+                    Wait _,
+                    Pause _,
+                    MarkDead _,
+                    Readmit _,
+                    ClaimAgain _ -> {
                 return false;
             }
         }

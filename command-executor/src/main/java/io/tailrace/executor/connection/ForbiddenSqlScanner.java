@@ -1,12 +1,17 @@
 package io.tailrace.executor.connection;
 
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Scans a handler's SQL for statements and calls that control the transaction or change session state.
+ * Scans a handler's SQL for statements and calls that control the transaction or change session state, and for the settings
+ * that it may change.
  *
  * <p>Only the leading keywords of each statement are checked. Quotes, dollar quotes and comments are skipped by
  * PostgreSQL's lexical rules, with {@code standard_conforming_strings} on. An unterminated one extends to the end of
@@ -23,6 +28,17 @@ final class ForbiddenSqlScanner {
 
     private static final Pattern FUNCTION_NAMES =
             Pattern.compile("set_config|pg_(?:try_)?advisory_lock", Pattern.CASE_INSENSITIVE);
+
+    private static final Pattern LOCAL_SETTING = Pattern.compile("set_config|\\blocal\\b", Pattern.CASE_INSENSITIVE);
+    private static final Pattern QUOTED_NAME = Pattern.compile("['\"]([^'\"]*+)['\"]$");
+
+    /** The settings that SET also knows by other words. */
+    private static final Map<String, String> SPECIAL_SETTINGS = Map.of(
+            "SCHEMA", "search_path",
+            "TIME ZONE", "timezone",
+            "SESSION AUTHORIZATION", "session_authorization",
+            "NAMES", "client_encoding",
+            "XML OPTION", "xmloption");
 
     /** PostgreSQL treats every character beyond ASCII as a letter. */
     private static final String LETTER = "A-Za-z_\\P{ASCII}";
@@ -60,6 +76,58 @@ final class ForbiddenSqlScanner {
         return verb.isEmpty() && FUNCTION_NAMES.matcher(sql).find()
                 ? new ForbiddenSqlScanner(sql).findForbiddenCall()
                 : verb;
+    }
+
+    /**
+     * Returns the settings that allowed SQL changes for its transaction, in lower case. A name that is a parameter of {@code
+     * set_config} is returned as a question mark and the parameter's number.
+     */
+    static List<String> findLocalSettings(String sql) {
+        return LOCAL_SETTING.matcher(sql).find() ? new ForbiddenSqlScanner(sql).readLocalSettings() : List.of();
+    }
+
+    private List<String> readLocalSettings() {
+        List<String> names = new ArrayList<>();
+        int parameters = 0;
+        String before = ";";
+        for (String token = next(); !token.isEmpty(); token = next()) {
+            if (token.equals("?") && !accept("?")) {
+                parameters++;
+            } else if (token.equals("SET") && before.equals(";") && accept("LOCAL")) {
+                names.add(readSettingName());
+            } else if (token.equals(SET_CONFIG) && accept("(")) {
+                names.add(accept("?") ? "?" + ++parameters : readQuoted().orElse(""));
+            }
+            before = token;
+        }
+        // PostgreSQL itself restores the characteristics of a transaction when a savepoint is released.
+        names.removeIf(name -> name.isEmpty() || name.matches("transaction(_read_only|_isolation|_deferrable)?"));
+        return names;
+    }
+
+    private String readSettingName() {
+        for (Map.Entry<String, String> special : SPECIAL_SETTINGS.entrySet()) {
+            int start = position;
+            if (accept(special.getKey().split(" ")) && !accept(".")) {
+                return special.getValue();
+            }
+            position = start;
+        }
+        List<String> parts = new ArrayList<>();
+        do {
+            parts.add(readQuoted().orElseGet(() -> next().toLowerCase(Locale.ROOT)));
+        } while (accept("."));
+        return String.join(".", parts);
+    }
+
+    /** Reads a quoted name, if one comes next. No setting has a quote in its name. */
+    private Optional<String> readQuoted() {
+        int start = position;
+        if (!accept(QUOTED)) {
+            return Optional.empty();
+        }
+        Matcher name = QUOTED_NAME.matcher(sql).region(start, position);
+        return Optional.of(name.find() ? name.group(1).toLowerCase(Locale.ROOT) : "");
     }
 
     private String findForbiddenStatement() {

@@ -12,9 +12,13 @@ import java.sql.SQLException;
 import java.sql.SQLFeatureNotSupportedException;
 import java.sql.Savepoint;
 import java.sql.Statement;
+import java.util.HashMap;
+import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,8 +49,8 @@ final class GuardedConnection implements AutoCloseable {
     private static final int MAX_ALLOWED_STATEMENTS = 1_000;
     private static final int MAX_ALLOWED_LENGTH = 2_000;
 
-    /** SQL that has passed the check. Handlers send the same few statements again and again. */
-    private static final Set<String> ALLOWED = ConcurrentHashMap.newKeySet();
+    /** SQL that has passed the check, with its local settings. Handlers send the same few statements again and again. */
+    private static final Map<String, List<String>> ALLOWED = new ConcurrentHashMap<>();
 
     private final Guard guard;
     private final Connection handlerConnection;
@@ -56,7 +60,8 @@ final class GuardedConnection implements AutoCloseable {
     /** Is told before a call that may send a statement. */
     @FunctionalInterface
     interface StatementListener {
-        void beforeStatement() throws SQLException;
+        /** @param settings the names of those that the statement changes for its transaction */
+        void beforeStatement(List<String> settings) throws SQLException;
     }
 
     /**
@@ -65,7 +70,7 @@ final class GuardedConnection implements AutoCloseable {
      * @param front a proxy that passes calls to {@link #invoke}, and which the handler gets instead of the guard's own
      */
     GuardedConnection(Connection delegate, @Nullable Connection front, StatementListener listener) {
-        this.guard = new Guard(delegate);
+        this.guard = new Guard(delegate, List.of());
         this.handlerConnection = front == null ? proxy(Connection.class, guard) : front;
         this.listener = listener;
     }
@@ -99,8 +104,15 @@ final class GuardedConnection implements AutoCloseable {
 
         private final Object delegate;
 
-        Guard(Object delegate) {
+        /** The local settings of a prepared statement, or of a batch. */
+        private List<String> settings;
+
+        /** The values of the parameters that name a setting, by the text that stands for them in {@link #settings}. */
+        private final Map<String, String> namedByParameter = new HashMap<>(0);
+
+        Guard(Object delegate, List<String> settings) {
             this.delegate = delegate;
+            this.settings = settings;
         }
 
         @Override
@@ -118,18 +130,40 @@ final class GuardedConnection implements AutoCloseable {
             if (name.equals("getConnection")) {
                 return handlerConnection;
             }
-            if (arguments != null && arguments.length > 0 && arguments[0] instanceof String sql && takesSql(name)) {
-                checkSql(sql);
+            List<String> named =
+                    arguments != null && arguments.length > 0 && arguments[0] instanceof String sql && takesSql(name)
+                            ? checkSql(sql)
+                            : List.of();
+            if (!settings.isEmpty()
+                    && arguments != null
+                    && arguments.length > 1
+                    && arguments[1] instanceof String value) {
+                namedByParameter.put("?" + arguments[0], value.toLowerCase(Locale.ROOT));
+            }
+            if (name.equals("addBatch")) {
+                settings = Stream.concat(settings.stream(), changedBy(named).stream())
+                        .distinct()
+                        .toList();
             }
             // The driver's own objects send statements that the guard does not see.
             if (takesSql(name) || name.equals("setSavepoint") || name.equals("rollback") || name.equals("unwrap")) {
-                listener.beforeStatement();
+                listener.beforeStatement(name.startsWith("execute") ? changedBy(named) : List.of());
             }
             try {
-                return wrapResult(method.invoke(delegate, arguments));
+                return wrapResult(method.invoke(delegate, arguments), named);
             } catch (InvocationTargetException e) {
                 throw e.getCause() == null ? e : e.getCause();
             }
+        }
+
+        private List<String> changedBy(List<String> named) {
+            return settings.isEmpty() && named.isEmpty()
+                    ? named
+                    : Stream.concat(settings.stream(), named.stream())
+                            .map(each -> namedByParameter.getOrDefault(each, each))
+                            .filter(each -> !each.startsWith("?"))
+                            .distinct()
+                            .toList();
         }
 
         private static @Nullable Object invokeInvalidated(String method) throws SQLException {
@@ -142,18 +176,18 @@ final class GuardedConnection implements AutoCloseable {
             };
         }
 
-        private @Nullable Object wrapResult(@Nullable Object result) {
+        private @Nullable Object wrapResult(@Nullable Object result, List<String> named) {
             if (result instanceof CallableStatement) {
-                return proxy(CallableStatement.class, new Guard(result));
+                return proxy(CallableStatement.class, new Guard(result, named));
             }
             if (result instanceof PreparedStatement) {
-                return proxy(PreparedStatement.class, new Guard(result));
+                return proxy(PreparedStatement.class, new Guard(result, named));
             }
             if (result instanceof Statement && delegate instanceof Connection) {
-                return proxy(Statement.class, new Guard(result));
+                return proxy(Statement.class, new Guard(result, named));
             }
             if (result instanceof DatabaseMetaData) {
-                return proxy(DatabaseMetaData.class, new Guard(result));
+                return proxy(DatabaseMetaData.class, new Guard(result, named));
             }
             return result;
         }
@@ -169,12 +203,14 @@ final class GuardedConnection implements AutoCloseable {
             return method.startsWith("execute") || method.startsWith("prepare") || method.equals("addBatch");
         }
 
-        private static void checkSql(String sql) throws SQLException {
-            if (ALLOWED.contains(sql)) {
-                return;
+        /** Returns the statement's local settings. */
+        private static List<String> checkSql(String sql) throws SQLException {
+            List<String> known = ALLOWED.get(sql);
+            if (known != null) {
+                return known;
             }
             String verb = ForbiddenSqlScanner.findFirst(sql);
-            switch (verb) {
+            return switch (verb) {
                 case "" -> remember(sql);
                 case "SET" -> throw sessionStateError(verb, "use SET LOCAL");
                 case "SET_CONFIG" ->
@@ -186,17 +222,19 @@ final class GuardedConnection implements AutoCloseable {
                                     verb.toLowerCase(Locale.ROOT) + "(…)",
                                     "use the function with xact in its name, such as pg_advisory_xact_lock")
                             : transactionControlError(verb);
-            }
+            };
         }
 
-        private static void remember(String sql) {
+        private static List<String> remember(String sql) {
+            List<String> named = ForbiddenSqlScanner.findLocalSettings(sql);
             // Statements with literals never repeat, and must not keep the others out.
             if (ALLOWED.size() >= MAX_ALLOWED_STATEMENTS) {
                 ALLOWED.clear();
             }
             if (sql.length() <= MAX_ALLOWED_LENGTH) {
-                ALLOWED.add(sql);
+                ALLOWED.put(sql, named);
             }
+            return named;
         }
 
         private static SQLException sessionStateError(String operation, String advice) {

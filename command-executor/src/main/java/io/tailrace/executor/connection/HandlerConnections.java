@@ -19,19 +19,28 @@ public final class HandlerConnections implements AutoCloseable {
     private final @Nullable Transactions manager;
     private final @Nullable HandlerConnections outer = CURRENT.get();
     private final GuardedConnection own;
+
+    /** What lent transactions have left in this row's transaction, which later rows may share. */
+    private final PreviousSettings left;
+
+    /** Restored only before a further statement, so that deferred triggers see the settings of the last transaction. */
+    private final PreviousSettings toRestore = new PreviousSettings();
+
     private final Set<LentConnection> lent = new HashSet<>();
     private long statements;
     private boolean hasLostWork;
 
-    private HandlerConnections(Connection row, @Nullable Transactions manager) {
-        this.row = row;
+    private HandlerConnections(RowTransaction transaction, @Nullable Transactions manager) {
+        this.row = transaction.connection();
         this.manager = manager;
-        this.own = new GuardedConnection(row, null, this::countStatement);
+        this.own = new GuardedConnection(row, null, _ -> beforeStatement());
+        this.left = transaction.leftSettings();
+        toRestore.addAll(left);
     }
 
-    /** @param row the connection that holds the claim */
-    public static HandlerConnections bind(Connection row, @Nullable Transactions manager) {
-        HandlerConnections connections = new HandlerConnections(row, manager);
+    /** @param transaction holds the claim */
+    public static HandlerConnections bind(RowTransaction transaction, @Nullable Transactions manager) {
+        HandlerConnections connections = new HandlerConnections(transaction, manager);
         CURRENT.set(connections);
         return connections;
     }
@@ -76,8 +85,16 @@ public final class HandlerConnections implements AutoCloseable {
         return statements;
     }
 
-    void countStatement() {
+    void beforeStatement() throws SQLException {
         statements++;
+        toRestore.restore(row);
+    }
+
+    /** Takes over the settings that a lent transaction has changed. */
+    void onCommitted(PreviousSettings changed) {
+        toRestore.addAll(changed);
+        left.addAll(changed);
+        changed.clear();
     }
 
     void onLostWork() {

@@ -129,6 +129,17 @@ public enum HandlerErrorKind {
                         .isEmpty());
     }
 
+    /**
+     * Whether the error is a missing privilege of the very statement that was sent, and not of a trigger or of a callback
+     * that a transaction manager has run.
+     */
+    public static boolean lacksOwnGrant(SQLException error) {
+        ServerErrorMessage server = error instanceof PSQLException driver ? driver.getServerErrorMessage() : null;
+        return server != null
+                && server.getWhere() == null
+                && missingGrant(error).isPresent();
+    }
+
     /** Detects row-level security and PL/pgSQL RAISE by the server routine's name, which is not localized. */
     private static boolean isPolicyOrTriggerError(SQLException error) {
         ServerErrorMessage serverError = error instanceof PSQLException server ? server.getServerErrorMessage() : null;

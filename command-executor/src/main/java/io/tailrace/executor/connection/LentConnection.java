@@ -7,6 +7,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.SQLFeatureNotSupportedException;
 import java.util.IdentityHashMap;
+import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -26,6 +27,7 @@ final class LentConnection implements InvocationHandler {
     private final Connection row;
     private final Connection proxy = GuardedConnection.proxy(Connection.class, this);
     private final GuardedConnection guarded;
+    private final PreviousSettings changed = new PreviousSettings();
     private boolean autoCommit;
     private boolean readOnly;
     private boolean isUnwrapped;
@@ -111,18 +113,22 @@ final class LentConnection implements InvocationHandler {
         }
         // The driver's own objects, such as that for COPY, send their statements unannounced.
         if (isUnwrapped && !autoCommit) {
-            beforeStatement();
+            beforeStatement(List.of());
         }
         return null;
     }
 
-    private void beforeStatement() throws SQLException {
-        if (!autoCommit && othersAtBegin == null) {
-            Sql.run(row, SAVEPOINT);
-            othersAtBegin = statementsOfOthers();
-        }
+    private void beforeStatement(List<String> settings) throws SQLException {
+        // Before the savepoint, because a rollback must not bring back what an earlier transaction has left.
+        all.beforeStatement();
         statements++;
-        all.countStatement();
+        boolean begins = !autoCommit && othersAtBegin == null;
+        changed.note(row, begins ? SAVEPOINT + ";" : "", settings);
+        if (begins) {
+            othersAtBegin = statementsOfOthers();
+        } else if (autoCommit) {
+            all.onCommitted(changed);
+        }
     }
 
     private long statementsOfOthers() {
@@ -140,9 +146,10 @@ final class LentConnection implements InvocationHandler {
     private void commit() throws SQLException {
         if (othersAtBegin != null) {
             // Counts as a statement, because it releases the newest savepoint, even if that is another connection's.
-            beforeStatement();
+            beforeStatement(List.of());
             Sql.run(row, "RELEASE " + SAVEPOINT);
             othersAtBegin = null;
+            all.onCommitted(changed);
         }
     }
 
@@ -150,6 +157,7 @@ final class LentConnection implements InvocationHandler {
         if (othersAtBegin != null) {
             noteRollback(othersAtBegin);
             othersAtBegin = null;
+            changed.clear();
             Sql.run(row, "ROLLBACK TO " + SAVEPOINT + "; RELEASE " + SAVEPOINT);
         }
     }

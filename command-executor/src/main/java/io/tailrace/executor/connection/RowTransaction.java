@@ -30,6 +30,7 @@ public final class RowTransaction implements AutoCloseable {
     /** Where to ask for the outcome of a commit; null if the manager reports it. */
     private final @Nullable DataSource witness;
 
+    private final PreviousSettings leftSettings = new PreviousSettings();
     private @Nullable String notReleased;
     private boolean isClosed;
 
@@ -78,6 +79,10 @@ public final class RowTransaction implements AutoCloseable {
             throw new IllegalStateException("bug in the executor: a connection is used after its transaction's end");
         }
         return connection;
+    }
+
+    PreviousSettings leftSettings() {
+        return leftSettings;
     }
 
     public boolean isManaged() {

@@ -1,9 +1,9 @@
 package io.tailrace.executor.handler;
 
-import java.time.Instant;
-import java.time.Duration;
 import io.tailrace.contract.UserRoles;
 import io.tailrace.contract.schedule.Occurrence;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.Optional;
 import java.util.Set;
 

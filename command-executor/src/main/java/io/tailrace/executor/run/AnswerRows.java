@@ -15,6 +15,7 @@ import java.util.List;
 public final class AnswerRows {
 
     private static final String UNIQUE_VIOLATION = "23505";
+    private static final String SERIALIZATION_FAILURE = "40001";
 
     private final List<DeferredRow> rows = new ArrayList<>();
     private boolean isClosed;
@@ -60,7 +61,9 @@ public final class AnswerRows {
                 row.insert(connection);
             }
         } catch (DuplicateCommandException duplicate) {
-            throw new SQLException(duplicate.getMessage(), UNIQUE_VIOLATION, duplicate);
+            // A duplicate that is running now is a conflict, which ends with that run.
+            throw new SQLException(
+                    duplicate.getMessage(), duplicate.running() ? SERIALIZATION_FAILURE : UNIQUE_VIOLATION, duplicate);
         }
     }
 }

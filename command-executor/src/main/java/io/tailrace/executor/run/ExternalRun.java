@@ -1,6 +1,5 @@
 package io.tailrace.executor.run;
 
-import io.tailrace.executor.connection.HandlerErrorKind;
 import io.tailrace.client.DeferredRow;
 import io.tailrace.contract.Deadline;
 import io.tailrace.contract.StopSignal;
@@ -18,6 +17,7 @@ import io.tailrace.executor.claim.RowDecision.Readmit;
 import io.tailrace.executor.claim.RowDecision.Report;
 import io.tailrace.executor.claim.RowDecision.RunHandler;
 import io.tailrace.executor.claim.RowDecision.Wait;
+import io.tailrace.executor.connection.HandlerErrorKind;
 import io.tailrace.executor.metrics.ExecutorMetrics.Outcome;
 import io.tailrace.executor.scrub.RowScrubber;
 import io.tailrace.postgres.Commits;

@@ -1,10 +1,7 @@
 package io.tailrace.executor.run;
 
-import io.tailrace.contract.retry.ErrorDetails;
-import io.tailrace.executor.pause.FailureKind;
-import io.tailrace.executor.connection.HandlerErrorKind;
-import java.util.Objects;
 import io.tailrace.contract.SafeText;
+import io.tailrace.contract.retry.ErrorDetails;
 import io.tailrace.executor.claim.Claim;
 import io.tailrace.executor.claim.RowDecision;
 import io.tailrace.executor.claim.RowDecision.ClaimAgain;
@@ -16,11 +13,14 @@ import io.tailrace.executor.claim.RowDecision.Readmit;
 import io.tailrace.executor.claim.RowDecision.Report;
 import io.tailrace.executor.claim.RowDecision.RunHandler;
 import io.tailrace.executor.claim.RowDecision.Wait;
+import io.tailrace.executor.connection.HandlerErrorKind;
 import io.tailrace.executor.handler.ExternalHandler;
 import io.tailrace.executor.metrics.ExecutorMetrics.BackoffReason;
+import io.tailrace.executor.pause.FailureKind;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -116,12 +116,20 @@ record ExternalRunner(WorkerContext context, HandlerInvoker invoker, RowStamper 
             return stampFailure(connection, turn, run, decision);
         }
         ErrorDetails cause = Objects.requireNonNull(decision.errorDetails());
- if (!run.keepLease(connection, cause)) {
+        if (!run.keepLease(connection, cause)) {
             return false;
         }
         if (HandlerErrorKind.of(error) != HandlerErrorKind.CONFLICT) {
-            // The breaker pauses the name. Otherwise a whole backlog would be called, and its answers would fill the heap.
-            var _ = context.pauses().breakers().onFailure(run.claim, run.decision.probed(), FailureKind.UNAVAILABLE, cause.message(), FailurePolicy.MISSING_PRIVILEGE_WAIT);
+            // The breaker pauses the name. Otherwise a whole backlog would be called, and its answers would fill the
+            // heap.
+            var _ = context.pauses()
+                    .breakers()
+                    .onFailure(
+                            run.claim,
+                            run.decision.probed(),
+                            FailureKind.UNAVAILABLE,
+                            cause.message(),
+                            FailurePolicy.MISSING_PRIVILEGE_WAIT);
         }
         turn.backOff(BackoffReason.UNSTAMPED);
         return true;

@@ -151,18 +151,33 @@ record FailurePolicy(
         };
     }
 
+    /** Decides for a handler that has returned under a role which cannot complete its row. */
+    RowDecision roleLeft() {
+        return retryOrGiveUp(
+                ErrorDetails.of(
+                        "RoleNotRestored",
+                        "the handler returned success while its SET LOCAL ROLE was in force, and that role cannot complete the row;"
+                                + " restore the role before returning, with SET LOCAL ROLE NONE or the role that the pool has set"));
+    }
+
     /**
      * Decides after the database has refused the answer of an external handler that succeeded. A retry would repeat the call,
      * and its answer would be refused again. So the answer waits for a cause that is not its own, or the command dies.
      */
     RowDecision afterRefusedAnswer(SQLException error) {
-        // The further lines of the server's message may quote the answer, whose secrets the row's mask does not know.
-        String cause = mask.apply(String.valueOf(error.getMessage()).lines().findFirst().orElse(""));
+        // The row's mask does not know the answer's secrets. A data exception or a trigger's own message may quote
+        // those, and so may
+        // the further lines of any message.
+        String cause = String.valueOf(error.getSQLState()).matches("(22|P0)...")
+                ? "SQLSTATE %s, whose message is in the server's log".formatted(error.getSQLState())
+                : mask.apply(
+                        String.valueOf(error.getMessage()).lines().findFirst().orElse(""));
         boolean lacksGrant = HandlerErrorKind.missingGrant(error).isPresent();
         if (lacksGrant || HandlerErrorKind.of(error) != HandlerErrorKind.FAILURE) {
             String message = "the call succeeded, and its answer waits to be inserted: " + cause;
             ErrorDetails waiting = lacksGrant
-                    ? ErrorDetails.of(MISSING_PRIVILEGE_CLASS, message + "; GRANT that privilege to the executor's role")
+                    ? ErrorDetails.of(
+                            MISSING_PRIVILEGE_CLASS, message + "; GRANT that privilege to the executor's role")
                     : ErrorDetails.of(UNAVAILABLE_CLASS, message);
             return new Wait(0, MISSING_PRIVILEGE_RETRY, waiting, Outcome.UNAVAILABLE);
         }

@@ -1,11 +1,7 @@
 package io.tailrace.executor.run;
 
-import java.util.function.Supplier;
-import java.time.Duration;
-import java.sql.SQLException;
-import io.tailrace.executor.handler.ExternalHandler;
-import io.tailrace.client.DeferredRow;
 import io.tailrace.client.Commands;
+import io.tailrace.client.DeferredRow;
 import io.tailrace.client.Outbox;
 import io.tailrace.client.OutboxHook;
 import io.tailrace.client.TailraceClient;
@@ -23,16 +19,20 @@ import io.tailrace.executor.claim.EventContent;
 import io.tailrace.executor.handler.CommandContext;
 import io.tailrace.executor.handler.CommandHandler;
 import io.tailrace.executor.handler.EventContext;
+import io.tailrace.executor.handler.ExternalHandler;
 import io.tailrace.executor.handler.HandlerWrapper;
 import io.tailrace.executor.handler.PayloadUnreadable;
 import io.tailrace.executor.inbound.ReceivedRow;
 import io.tailrace.executor.payload.RoundTrip;
 import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.UUID;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** The context passed to a handler for one command or event. Confined to the handler's thread, apart from its {@link AnswerRows}. */
@@ -142,12 +142,16 @@ class HandlerContext implements CommandContext, WebhookContext {
 
     @Override
     public void schedule(Object command, Duration delay) {
-        write(() -> DeferredRow.command(commands(), command, delay), () -> commands().schedule(connection(), command, delay));
+        write(
+                () -> DeferredRow.command(commands(), command, delay),
+                () -> commands().schedule(connection(), command, delay));
     }
 
     @Override
     public void schedule(Object command, Instant runAt) {
-        write(() -> DeferredRow.command(commands(), command, runAt), () -> commands().schedule(connection(), command, runAt));
+        write(
+                () -> DeferredRow.command(commands(), command, runAt),
+                () -> commands().schedule(connection(), command, runAt));
     }
 
     private interface Write {

@@ -63,7 +63,7 @@ public final class HandlerInvoker {
     HandlerOutcome call(
             CommandHandler handler, RowTransaction transaction, Claim claim, Duration timeout, Runnable onEntry) {
         Connection connection = transaction.connection();
-        try (HandlerConnections connections = HandlerConnections.bind(connection, channel.manager())) {
+        try (HandlerConnections connections = HandlerConnections.bind(transaction, channel.manager())) {
             HandlerContext context = HandlerContext.of(claim, connections.own(), handler, channel);
             return new Invocation(handler, context, new Session(transaction, connections), onEntry)
                     .run(() -> watchdog.watch(connection, timeout, claim));
@@ -146,7 +146,12 @@ public final class HandlerInvoker {
                 restoreMdc(callerMdc);
             }
             return new HandlerOutcome(
-                    result, thrown, abortReason, started, interrupted && abortReason == AbortReason.NONE, context.answer().close());
+                    result,
+                    thrown,
+                    abortReason,
+                    started,
+                    interrupted && abortReason == AbortReason.NONE,
+                    context.answer().close());
         }
 
         /** The reason to reject the row without running its handler. */

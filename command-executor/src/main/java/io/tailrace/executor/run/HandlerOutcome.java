@@ -1,9 +1,9 @@
 package io.tailrace.executor.run;
 
-import java.util.List;
 import io.tailrace.client.DeferredRow;
 import io.tailrace.executor.connection.HandlerErrorKind;
 import io.tailrace.executor.handler.Result;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,7 +30,9 @@ record HandlerOutcome(
                 null,
                 cause,
                 interrupted ? HandlerWatchdog.AbortReason.STOP : HandlerWatchdog.AbortReason.NONE,
-                false, interrupted, List.of());
+                false,
+                interrupted,
+                List.of());
     }
 
     boolean isTimeout() {

@@ -13,7 +13,9 @@ import io.tailrace.executor.claim.RowDecision.RunHandler;
 import io.tailrace.executor.claim.RowDecision.Wait;
 import io.tailrace.executor.connection.HandlerErrorKind;
 import io.tailrace.executor.connection.RowTransaction;
+import io.tailrace.executor.handler.Transactions;
 import io.tailrace.executor.metrics.ExecutorMetrics.BackoffReason;
+import java.sql.Connection;
 import java.sql.SQLException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -89,7 +91,24 @@ record HandlerStep(WorkerContext context, HandlerInvoker invoker, RowClaimer cla
             // Before the outage check: this transaction may hold the resource that the server lacks.
             transaction.rollback();
             FailurePolicy policy = policy(turn, claim);
+            if (HandlerErrorKind.lacksOwnGrant(error) && loginMayComplete(transaction)) {
+                return claimAgain(transaction, turn, policy.roleLeft());
+            }
             return claimAgain(transaction, turn, isOutage(error, policy) ? OUTAGE : policy.afterCommitFailure(error));
+        }
+    }
+
+    /** The rollback has undone any role of the handler, so only a new transaction can tell whose privilege was missing. */
+    private boolean loginMayComplete(RowTransaction rolledBack) {
+        Transactions manager = context.channel().manager();
+        try (RowTransaction managed = rolledBack.isManaged() && manager != null
+                ? RowTransaction.begin(manager, context.pool(), false)
+                : null) {
+            Connection connection = (managed == null ? rolledBack : managed).connection();
+            return context.channel().table().checkRequirements(connection).isEmpty();
+        } catch (SQLException e) {
+            LOG.debug("Cannot read the privileges of a handler's login", e);
+            return false;
         }
     }
 

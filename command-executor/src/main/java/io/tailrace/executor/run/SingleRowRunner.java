@@ -1,6 +1,5 @@
 package io.tailrace.executor.run;
 
-import java.util.List;
 import io.tailrace.client.DeferredRow;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.Reason;
@@ -26,6 +25,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
@@ -182,7 +182,7 @@ public record SingleRowRunner(Channel channel, HandlerInvoker invoker, CommitAct
                 return policy(claim).afterRun(outcome, invoker.undo(transaction, outcome));
             }
             RowDecision decision = complete(transaction, claim, outcome.answer());
- if (!isCompleted(decision) && !transaction.isManaged()) {
+            if (!isCompleted(decision) && !transaction.isManaged()) {
                 invoker.undo(transaction, outcome);
             }
             return decision;
@@ -200,13 +200,19 @@ public record SingleRowRunner(Channel channel, HandlerInvoker invoker, CommitAct
                 return policy(claim).claimLost(null);
             }
             AnswerRows.insert(transaction.connection(), answer);
- if (transaction.isManaged()) { transaction.commit(claim.xid());
+            if (transaction.isManaged()) {
+                transaction.commit(claim.xid());
             } else {
                 commitAction.accept(transaction.connection());
             }
             return new Complete();
         } catch (SQLException e) {
-            return answer.isEmpty() ? policy(claim).afterCommitFailure(e) : policy(claim).afterRefusedAnswer(e);
+            if (!answer.isEmpty()) {
+                return policy(claim).afterRefusedAnswer(e);
+            }
+            return HandlerErrorKind.lacksOwnGrant(e)
+                    ? policy(claim).roleLeft()
+                    : policy(claim).afterCommitFailure(e);
         }
     }
 

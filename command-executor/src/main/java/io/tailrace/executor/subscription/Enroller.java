@@ -28,8 +28,6 @@ import org.apache.kafka.clients.admin.Admin;
  */
 public final class Enroller {
 
-    
-
     /** How far the enrollment has come. */
     public sealed interface Outcome {
 

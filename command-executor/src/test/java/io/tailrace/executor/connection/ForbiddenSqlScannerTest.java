@@ -3,6 +3,7 @@ package io.tailrace.executor.connection;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
+import java.util.Map;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.constraints.Chars;
@@ -119,5 +120,19 @@ class ForbiddenSqlScannerTest {
     void scansLongSql() {
         String row = "INSERT INTO t VALUES ('a;b', $$c;d$$, \"e\"); ";
         assertThat(ForbiddenSqlScanner.findFirst(row.repeat(20_000) + "commit")).isEqualTo("COMMIT");
+    }
+
+    @Test
+    void namesTheSettingsThatAStatementChangesForItsTransaction() {
+        Map.of(
+                        "SET LOCAL role = x; set local \"App\".\"tenant\" to 'a;b'", List.of("role", "app.tenant"),
+                        "SET LOCAL schema.name = 'a'; SET LOCAL SCHEMA 'a'", List.of("schema.name", "search_path"),
+                        "SELECT a ?? b, ?, set_config(?, '?', true), set_config(/**/'A.b'::text, ?, true)",
+                                List.of("?2", "a.b"),
+                        "UPDATE t SET local = 'SET LOCAL a = 1' -- ; SET LOCAL b = 1", List.<String>of(),
+                        "SET LOCAL TRANSACTION READ ONLY; SELECT set_config(name, '', true) FROM t", List.<String>of())
+                .forEach((sql, names) -> assertThat(ForbiddenSqlScanner.findLocalSettings(sql))
+                        .as(sql)
+                        .isEqualTo(names));
     }
 }

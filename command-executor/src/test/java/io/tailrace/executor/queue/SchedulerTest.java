@@ -227,6 +227,17 @@ class SchedulerTest {
     }
 
     @Test
+    void nameWithTheMostExternalWorkersLeavesSomeToOthers() {
+        WorkerCounts counts = WorkerCounts.of(8, false).withExternal(256);
+
+        assertThat(counts.connections()).isEqualTo(WorkerCounts.of(8, false).connections());
+        assertThat(WorkerCounts.ofOneWebhook(256).connections()).isEqualTo(4);
+        assertThat(counts.forExternal(255, 255, false)).isEqualTo(WorkerCounts.Room.ANY);
+        assertThat(counts.forExternal(384, 384, true)).isEqualTo(WorkerCounts.Room.NONE);
+        assertThat(counts.forExternal(384, 0, true)).isEqualTo(WorkerCounts.Room.ANY);
+    }
+
+    @Test
     void namesOfOneWebhookShareItsWorkers() {
         try (SimulatedWorkers shared = new SimulatedWorkers(WorkerCounts.ofOneWebhook(8))) {
             IntStream.range(0, 20).forEach(name -> shared.add(new Flow("hook." + name, null), 10, 1, HANGS));

@@ -221,8 +221,8 @@ class FailurePolicyTest {
 
     @Test
     void shutdownUsesNoAttempt() {
-        HandlerOutcome cancelled =
-                new HandlerOutcome(null, new SQLException("cancelled", "57014"), AbortReason.STOP, false, false, List.of());
+        HandlerOutcome cancelled = new HandlerOutcome(
+                null, new SQLException("cancelled", "57014"), AbortReason.STOP, false, false, List.of());
         assertThat(policy(4, 0).afterRun(cancelled, null)).isEqualTo(new RowDecision.ClaimAgain(BackoffReason.LOST));
     }
 

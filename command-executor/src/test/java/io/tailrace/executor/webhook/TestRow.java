@@ -1,13 +1,13 @@
 package io.tailrace.executor.webhook;
 
-import java.time.Instant;
-import java.time.Duration;
 import io.tailrace.contract.header.Received;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Origin;
 import io.tailrace.contract.redact.SecretMask;
 import io.tailrace.executor.claim.EventContent;
 import io.tailrace.executor.run.WebhookContext;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;

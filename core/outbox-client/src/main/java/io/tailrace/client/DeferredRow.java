@@ -15,7 +15,8 @@ public final class DeferredRow {
     private final RowWriter.Insert insert;
 
     private DeferredRow(Object given, RowWriter.Insert insert) {
-        // A mapper writes valid JSON. The database would refuse any other text only when nobody can correct it any more.
+        // A mapper writes valid JSON. The database would refuse any other text only when nobody can correct it any
+        // more.
         String json = given instanceof Row<?> row ? row.content().payload().json() : null;
         if (json != null && !JsonSyntax.isValid(json)) {
             throw new IllegalArgumentException("the payload of " + given + " is not valid JSON");

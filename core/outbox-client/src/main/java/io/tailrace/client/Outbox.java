@@ -105,7 +105,7 @@ public final class Outbox {
 
     List<UUID> write(Connection connection, List<Event> events, Origin origin) throws SQLException {
         return writer.write(connection, batchOf(events), statement, origin).stream()
-.map(RowBatch.Written::id)
+                .map(RowBatch.Written::id)
                 .toList();
     }
 

@@ -1,7 +1,5 @@
 package io.tailrace.client;
 
-import java.util.concurrent.atomic.AtomicReference;
-import java.util.Objects;
 import io.tailrace.client.trace.OpenSpan;
 import io.tailrace.client.trace.SpanSpec;
 import io.tailrace.client.trace.Tracing;
@@ -12,7 +10,9 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Clock;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /** Writes batches with the current origin and, if tracing is on, inside a span whose context the rows store. Thread-safe. */
@@ -74,7 +74,8 @@ final class RowWriter {
             }
             Optional<W3cContext> context = span.context();
             offerState(batch, context.or(() -> inherited));
-            List<RowBatch.Written> written = step.run(context.map(own -> withTrace(origin, own)).orElse(origin));
+            List<RowBatch.Written> written =
+                    step.run(context.map(own -> withTrace(origin, own)).orElse(origin));
             if (written.size() == 1) {
                 span.set("messaging.message.id", written.getFirst().id().toString());
             }

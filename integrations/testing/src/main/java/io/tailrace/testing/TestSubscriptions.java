@@ -45,7 +45,8 @@ final class TestSubscriptions {
                         ExecutorConfig.EXTERNAL_LEASE,
                         Map.of(),
                         DeadLetterPolicy.of(subscription.onDeadLetter()),
-                        subscription.missing().timeout());
+                        subscription.missing().timeout(),
+                        OptionalInt.empty());
     }
 
     List<Rows.Due> findDue(Connection connection, Rows rows, Instant now) throws SQLException {

@@ -429,8 +429,7 @@ final class TableRows {
         Runs runs = Runs.parse(row.getString("runs"), attempts, succeededAt);
         String detail = switch (state) {
             case DEAD, STOPPED -> text(row, "reason");
-            // A cancellation leaves the token of a lease that has expired.
-            case CANCELLED -> runs.count() > 0 || row.getBoolean("has_token") ? RowProgress.EFFECT_UNKNOWN : "";
+            case CANCELLED -> runs.count() > 0 || hasUnloggedRun(row) ? RowProgress.EFFECT_UNKNOWN : "";
             case PAUSED -> PAUSE_CAUSES.getOrDefault(text(row, "pause"), "");
             case LIMITED -> describeLimits(row, channel, limits);
             default ->
@@ -443,6 +442,11 @@ final class TableRows {
         boolean isTimed = isLeased || isAtEndpoint || state == RowState.SCHEDULED || state == RowState.RETRYING;
         Optional<Instant> until = isTimed ? time(row, "until") : Optional.empty();
         return new RowProgress(state, detail, until, attempts, text(row, "error"), runs, isAnswerLost);
+    }
+
+    /** A cancellation leaves the token of an expired lease, and the error of a request whose failure was not stamped yet. */
+    private static boolean hasUnloggedRun(ResultSet row) throws SQLException {
+        return row.getBoolean("has_token") || text(row, "error").startsWith("Unavailable");
     }
 
     private static String describeLimits(ResultSet row, String channel, LimitView limits) throws SQLException {

@@ -118,6 +118,19 @@ class RowSearchTest {
     }
 
     @Test
+    void saysThatACancelledCommandThatHadRunMayHaveHadAnEffect() throws SQLException {
+        commands("id, command_name, ordering_key, status, attempts, claim_token", """
+                VALUES (id_at('1 h', 1), 'charge', 'timed-out', 'CANCELLED', 1, NULL::uuid),
+                       (id_at('1 h', 2), 'charge', 'lease-expired', 'CANCELLED', 0, gen_random_uuid())""");
+
+        for (String key : List.of("timed-out", "lease-expired")) {
+            assertThat(find(key).verdict())
+                    .endsWith("1 cancelled after a run that may have had an effect in another system.");
+            assertThat(find(key).lines().getFirst().outcome()).contains("may have had an effect");
+        }
+    }
+
+    @Test
     void saysThatATextWithoutAStoryIsATenant() throws SQLException {
         commands("id, command_name, ordering_key, tenant_id", """
                 VALUES (id_at('1 h', 1), 'mail', 'k', 'north'), (id_at('2 days', 2), 'mail', 'k', 'south'),

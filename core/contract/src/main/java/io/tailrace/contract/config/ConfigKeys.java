@@ -367,6 +367,12 @@ public final class ConfigKeys {
                             + " connection. More workers do not speed up a single key, because its commands run one"
                             + " at a time.")
             .unless("Spring's DataSource has too few connections"));
+    static final ConfigKey<Integer> EXTERNAL_WORKERS = optional(
+            "executor.external-workers",
+            ValueType.NUMBER.between(1, ExecutorConfig.MAX_EXTERNAL_WORKERS),
+            "that of `workers`",
+            "How many commands of each name with an external handler or webhook run at the same time, not counting"
+                    + " spare workers. These workers need no further database connections.");
     static final RetryKeys EXECUTOR_RETRY = retry("executor.retry", RetryPolicy.COMMANDS, ATTEMPTS_DESCRIPTION, null);
     static final RetryKeys RETRY_BY_NAME = retry(
             "executor.retry-by-name.*",
@@ -499,7 +505,7 @@ public final class ConfigKeys {
                     4,
                     "How many handlers of this subscription run at the same time for each source, not counting spare"
                             + " workers. Each worker needs a"
-                            + " database connection.")
+                            + " database connection, unless the subscription has a webhook.")
             .unless("a handler declares it, or Spring's DataSource has too few connections"));
     static final RetryKeys SUBSCRIPTION_RETRY =
             retry("subscriptions.*.retry", RetryPolicy.EVENTS, ATTEMPTS_DESCRIPTION, DECLARED_BY_HANDLER);

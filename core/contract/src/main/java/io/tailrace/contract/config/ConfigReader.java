@@ -227,7 +227,10 @@ public final class ConfigReader {
                         readOnDeadLetter(section, ConfigKeys.EXECUTOR_ON_DEAD_LETTER)
                                 .get(),
                         handlers.orElse(HandlerSettings.NONE).onDeadLetterByName()),
-                readMissingHandlerTimeout(section)));
+                readMissingHandlerTimeout(section),
+                section.value(ConfigKeys.EXTERNAL_WORKERS).optional().stream()
+                        .mapToInt(Integer::intValue)
+                        .findAny()));
     }
 
     static Map<String, String> readSwitchedOff(ConfigSection parent, Function<String, RowName.Verdict> parser) {

@@ -9,6 +9,7 @@ import java.util.Collections;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -27,6 +28,7 @@ import java.util.TreeSet;
  * @param webhooks webhooks by command name or {@link NamePattern}, sorted
  * @param onDeadLetter whether dead commands stop their keys
  * @param missingHandlerTimeout how long a name waits for a handler before {@link MissingHandler#DEAD} applies
+ * @param externalWorkers number of concurrent runs of each name with an external handler or webhook; empty for {@code workers}
  */
 public record ExecutorConfig(
         int workers,
@@ -39,10 +41,14 @@ public record ExecutorConfig(
         Duration externalLease,
         Map<String, WebhookConfig> webhooks,
         DeadLetterPolicy onDeadLetter,
-        Duration missingHandlerTimeout) {
+        Duration missingHandlerTimeout,
+        OptionalInt externalWorkers) {
 
     /** The default lease of an external handler. */
     public static final Duration EXTERNAL_LEASE = Duration.ofMinutes(5);
+
+    /** Bounds the threads of one name. */
+    static final int MAX_EXTERNAL_WORKERS = 256;
 
     /** The default wait for a handler. It outlasts restarts and rollouts, and a failed deployment over a holiday. */
     public static final Duration MISSING_HANDLER_TIMEOUT = Duration.ofDays(7);
@@ -63,6 +69,7 @@ public record ExecutorConfig(
         switchedOff = Map.copyOf(switchedOff);
         webhooks = Collections.unmodifiableMap(new TreeMap<>(webhooks));
         ConfigKeys.WORKERS.validate(workers);
+        externalWorkers.ifPresent(ConfigKeys.EXTERNAL_WORKERS::validate);
         ConfigKeys.HANDLER_TIMEOUT.validate(handlerTimeout);
         ConfigKeys.EXECUTOR_STOP_TIMEOUT.validate(stopTimeout);
         ConfigKeys.EXTERNAL_LEASE.validate(externalLease);
@@ -98,7 +105,8 @@ public record ExecutorConfig(
                 lease,
                 hooks,
                 onDeadLetter,
-                missingHandlerTimeout);
+                missingHandlerTimeout,
+                externalWorkers);
     }
 
     /** Returns a copy with the given dead letter policy. */
@@ -114,11 +122,15 @@ public record ExecutorConfig(
                 externalLease,
                 webhooks,
                 policy,
-                missingHandlerTimeout);
+                missingHandlerTimeout,
+                externalWorkers);
     }
 
-    /** Returns a copy with the given number of workers. */
+    /** Returns a copy with the given number of workers, which leaves the external workers as they are. */
     public ExecutorConfig withWorkers(int count) {
+        OptionalInt external = count == workers
+                ? externalWorkers
+                : OptionalInt.of(externalWorkers.orElse(Math.min(workers, MAX_EXTERNAL_WORKERS)));
         return new ExecutorConfig(
                 count,
                 retry,
@@ -130,7 +142,8 @@ public record ExecutorConfig(
                 externalLease,
                 webhooks,
                 onDeadLetter,
-                missingHandlerTimeout);
+                missingHandlerTimeout,
+                external);
     }
 
     /** Returns a command's retry policy: by exact name, unversioned name, most specific pattern, or the default. */

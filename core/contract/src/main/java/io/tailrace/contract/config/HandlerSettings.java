@@ -65,6 +65,7 @@ record HandlerSettings(
                         executor.externalLease(),
                         executor.webhooks(),
                         new DeadLetterPolicy(executor.onDeadLetter().common(), onDeadLetterByName),
-                        executor.missingHandlerTimeout()));
+                        executor.missingHandlerTimeout(),
+                        executor.externalWorkers()));
     }
 }

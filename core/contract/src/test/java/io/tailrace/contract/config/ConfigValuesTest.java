@@ -20,6 +20,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import org.junit.jupiter.api.Test;
 
 /** Tests each configuration section with its defaults and with every key overridden. */
@@ -326,7 +327,8 @@ class ConfigValuesTest {
                         ExecutorConfig.EXTERNAL_LEASE,
                         Map.of(),
                         DeadLetterPolicy.of(OnDeadLetter.AUTO),
-                        Duration.ofDays(7)));
+                        Duration.ofDays(7),
+                        OptionalInt.empty()));
     }
 
     @Test
@@ -358,7 +360,8 @@ class ConfigValuesTest {
                         ExecutorConfig.EXTERNAL_LEASE,
                         Map.of(),
                         DeadLetterPolicy.of(OnDeadLetter.AUTO),
-                        Duration.ZERO));
+                        Duration.ZERO,
+                        OptionalInt.empty()));
     }
 
     @Test
@@ -376,7 +379,8 @@ class ConfigValuesTest {
                 ExecutorConfig.EXTERNAL_LEASE,
                 Map.of(),
                 DeadLetterPolicy.of(OnDeadLetter.AUTO),
-                Duration.ZERO);
+                Duration.ZERO,
+                OptionalInt.empty());
         assertThat(config.policyOf("billing.charge.v2")).isEqualTo(namePolicy);
         assertThat(config.policyOf("billing.charge.v3")).isEqualTo(versionPolicy);
         assertThat(config.policyOf("billing")).isEqualTo(RetryPolicy.COMMANDS);

@@ -1,9 +1,9 @@
 package io.tailrace.spring;
 
-import io.tailrace.executor.run.AnswerRows;
 import io.tailrace.executor.handler.CommandContext;
 import io.tailrace.executor.handler.Result;
 import io.tailrace.executor.handler.RunningCommand;
+import io.tailrace.executor.run.AnswerRows;
 import io.tailrace.postgres.WriteWatch;
 import io.tailrace.spring.events.PendingEvents;
 import java.sql.SQLException;

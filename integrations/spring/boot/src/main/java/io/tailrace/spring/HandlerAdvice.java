@@ -77,7 +77,8 @@ final class HandlerAdvice {
             return fitted;
         }
         if (external) {
-            return method.copy(fitted, List.of(), Advisor::getAdvice, List.of(CallGuard.withoutFailedAnswers()), List.of());
+            return method.copy(
+                    fitted, List.of(), Advisor::getAdvice, List.of(CallGuard.withoutFailedAnswers()), List.of());
         }
         // Looking for writes would release the savepoint of a nested transaction.
         var guard = new CallGuard(method, nested && hasSavepoints ? null : manager);

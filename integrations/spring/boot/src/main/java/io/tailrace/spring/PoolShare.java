@@ -46,7 +46,8 @@ record PoolShare(Map<String, Integer> workers, int connections) {
         if (needed >= size) {
             throw new StartRefused(
                     ("%d workers can take all %d connections of the DataSource: set spring.datasource.hikari.maximum-pool-size"
-                                    + " above %1$d, or lower the workers of the executor and its subscriptions")
+                                    + " above %1$d, or lower the workers of the executor and its subscriptions. External handlers and webhooks"
+                                    + " have executor.external-workers, which need none of these connections")
                             .formatted(needed, size));
         }
         int connections = Math.max(needed, size - Math.max(1, size / 5));

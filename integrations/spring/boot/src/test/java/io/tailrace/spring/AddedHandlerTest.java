@@ -136,19 +136,21 @@ class AddedHandlerTest {
 
     /** The router has decided about the payments once a later event of their key is in the stream. */
     private void awaitRouted(String last) throws SQLException {
- stack.execute(INSERT.formatted(last));
+        stack.execute(INSERT.formatted(last));
         stack.reader()
                 .await(
                         "the last event",
-                        records -> records.stream()
-                                .anyMatch(record -> last.equals(TopicReader.header(record, "ce_type"))),
+                        records ->
+                                records.stream().anyMatch(record -> last.equals(TopicReader.header(record, "ce_type"))),
                         PATIENCE,
                         stack.namespace() + ".subscription-stream");
     }
 
     private void assertEachPaymentIsHandled() {
-        await().atMost(PATIENCE).until(() -> handled.contains("sales.closed") && Collections.frequency(handled, "bank.paid") >= PAYMENTS);
-assertThat(handled).filteredOn("bank.paid"::equals).hasSize(PAYMENTS);
+        await().atMost(PATIENCE)
+                .until(() ->
+                        handled.contains("sales.closed") && Collections.frequency(handled, "bank.paid") >= PAYMENTS);
+        assertThat(handled).filteredOn("bank.paid"::equals).hasSize(PAYMENTS);
     }
 
     private Tailrace startWorker(String kafka, Object... methods) {

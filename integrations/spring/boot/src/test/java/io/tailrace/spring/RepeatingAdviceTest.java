@@ -2,10 +2,13 @@ package io.tailrace.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tailrace.client.Command;
 import io.tailrace.client.TailraceEvent;
 import io.tailrace.executor.handler.EventHandler;
 import io.tailrace.executor.handler.EventInterceptor;
+import io.tailrace.executor.handler.ExternalContext;
 import io.tailrace.executor.handler.Result;
+import io.tailrace.executor.method.OnCommand;
 import io.tailrace.executor.method.OnEvent;
 import io.tailrace.postgres.Sql;
 import io.tailrace.spring.JpaTransactionsTest.Effect;
@@ -276,6 +279,26 @@ class RepeatingAdviceTest {
                                     _ -> context.getBean(Work.class).saved());
                     assertThat(CALLS).as("the application's own call").hasValue(2);
                 });
+    }
+
+    @EnableResilientMethods(proxyTargetClass = true)
+    static class Charges {
+        @Retryable(delay = 0)
+        @OnCommand(name = "charge", external = true)
+        void charge(ExternalContext command) {
+            command.publish(new Noted(CALLS.get()));
+            failOnce();
+        }
+    }
+
+    @Test
+    void anExternalHandlerAnswersOnlyWithItsLastCall(Stack stack) throws SQLException {
+        CALLS.set(0);
+        HandlerMethodsTest.run(stack, beans -> beans.withUserConfiguration(Charges.class), (_, testing) -> {
+            testing.run(Command.of("charge"));
+
+            assertThat(testing.published(Noted.class)).containsExactly(new Noted(1));
+        });
     }
 
     private static String run(ApplicationContext context, Stack stack, String name) throws SQLException {

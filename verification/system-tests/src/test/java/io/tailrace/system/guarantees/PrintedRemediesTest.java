@@ -3,12 +3,14 @@ package io.tailrace.system.guarantees;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.tailrace.client.Command;
 import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Reason;
 import io.tailrace.executor.handler.CommandHandler;
 import io.tailrace.executor.handler.EventHandler;
+import io.tailrace.executor.handler.ExternalHandler;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.handler.Result;
 import io.tailrace.kafka.client.ClientSettings;
@@ -33,6 +35,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -183,6 +186,17 @@ class PrintedRemediesTest {
                 };
             }
             case ROW_GONE -> rowGone();
+            case ANSWER_REFUSED -> {
+                stack.execute(
+                        "ALTER TABLE tailrace.internal_command ADD CONSTRAINT no_answer CHECK (command_name <> 'shop.answer')");
+                stopKeys(reason, List.of(COMMANDS), "shop.call", step(1));
+                yield () -> {
+                    // The replay repeats the call.
+                    HANDLED.keySet()
+                            .removeIf(key -> key.endsWith(stops.getFirst().key()));
+                    stack.execute("ALTER TABLE tailrace.internal_command DROP CONSTRAINT no_answer");
+                };
+            }
             // Only earlier releases and a bug in the router give these reasons.
             case LANE_OVERFLOW, TIMER_ERROR -> stored(reason);
         };
@@ -540,6 +554,10 @@ class PrintedRemediesTest {
                 "mixed.order"));
         names.addAll(List.of(moreNames));
         Handlers.Builder handlers = Handlers.builder();
+        handlers.add(ExternalHandler.of("shop.call", Step.class, (step, run) -> {
+            run.schedule(Command.of("shop.answer"), Instant.MAX);
+            return handle(COMMANDS, run.orderingKey(), step);
+        }));
         for (String name : names) {
             handlers.add(CommandHandler.of(name, Step.class, (step, run) -> handle(COMMANDS, run.orderingKey(), step)));
             SUBSCRIPTIONS.forEach(channel -> handlers.add(EventHandler.of(
