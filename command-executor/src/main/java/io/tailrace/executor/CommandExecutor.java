@@ -32,11 +32,12 @@ public final class CommandExecutor implements Part {
      */
     public CommandExecutor(TailraceConfig config, Handlers handlers, MeterRegistry registry, Clock clock) {
         TailraceConfig declared = DeclaredSettings.apply(config, handlers);
+        FirstStart firstStart = new FirstStart();
         this.executor = FittedPart.of(declared, fitted -> {
             if (TopicDefaults.dependOnCluster(declared)) {
                 ExecutorMetrics.removeGauges(registry, fitted.source().name());
             }
-            return new ExecutorPart(fitted, handlers, registry, clock);
+            return new ExecutorPart(fitted, handlers, registry, clock, firstStart);
         });
     }
 

@@ -81,6 +81,7 @@ public final class ExecutorPart implements Part {
 
     private final TailraceConfig config;
     private final Clock clock;
+    private final FirstStart firstStart;
     private final MeterRegistry registry;
     private final HistoryRecorder history;
     private final KnownSecrets secrets;
@@ -109,7 +110,9 @@ public final class ExecutorPart implements Part {
     private Health ownHealth = new Health(State.NEW, "");
 
     /** Opens no connection before {@link #start}. */
-    public ExecutorPart(TailraceConfig config, Handlers handlers, MeterRegistry registry, Clock clock) {
+    public ExecutorPart(
+            TailraceConfig config, Handlers handlers, MeterRegistry registry, Clock clock, FirstStart firstStart) {
+        this.firstStart = firstStart;
         this.config = DeclaredSettings.apply(config, handlers);
         this.handlers = handlers;
         this.clock = clock;
@@ -273,8 +276,13 @@ public final class ExecutorPart implements Part {
                 registry,
                 history.activity());
         subscriptions.add(channel);
-        SubscriptionSource source =
-                new SubscriptionSource(release, subscription, channel, () -> workers.startedConsumer() != null, clock);
+        SubscriptionSource source = new SubscriptionSource(
+                release,
+                subscription,
+                channel,
+                () -> workers.startedConsumer() != null,
+                clock,
+                firstStart.orNow(clock));
         channel.open(
                 source,
                 new ChannelHandlers(subscription.name(), handlers, webhook, source::runnablePatterns),

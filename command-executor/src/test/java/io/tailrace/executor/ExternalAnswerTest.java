@@ -67,12 +67,13 @@ class ExternalAnswerTest {
 
             assertThat(shop.awaitStatus(id, "COMPLETED")).containsEntry("attempts", "0");
             String withCompletion = """
-                    \sa WHERE a.causation_id = '%1$s' AND a.tenant_id = 'north' AND a.user_id = 'u7'
+                    AS a WHERE a.causation_id = '%1$s' AND a.tenant_id = 'north' AND a.user_id = 'u7'
                        AND a.traceparent LIKE '00-0af7651916cd43dd8448eb211c80319c-%%'
                        AND a.xmin::text = (SELECT xmin::text FROM tailrace.internal_command WHERE id = '%1$s')""".formatted(id);
-            assertThat(shop.count(EVENTS + withCompletion + " AND ordering_key = 'o-1' AND payload->>'cents' = '990'"))
+            assertThat(shop.count(
+                            EVENTS + " " + withCompletion + " AND ordering_key = 'o-1' AND payload->>'cents' = '990'"))
                     .isOne();
-            assertThat(shop.count(COMMANDS + withCompletion + " AND run_at > now() + '50 minutes'"))
+            assertThat(shop.count(COMMANDS + " " + withCompletion + " AND run_at > now() + '50 minutes'"))
                     .isEqualTo(2);
             assertThatThrownBy(() -> calls.getFirst().publish(new Charged("o-1", 1)))
                     .hasMessageContaining("already returned");

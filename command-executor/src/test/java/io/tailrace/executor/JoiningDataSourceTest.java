@@ -211,6 +211,18 @@ class JoiningDataSourceTest {
         assertThat(fixture.row(id)).containsEntry("last_error", null).containsEntry("status", "COMPLETED");
     }
 
+    class Sales {
+        @OnCommand(name = "sell", sharesTransaction = true)
+        void sell() {
+            Jdbi.create(joining).useTransaction(handle -> {
+                handle.execute(
+                        "INSERT INTO note VALUES ('found ' || coalesce(current_setting('app.tenant', true), ''))");
+                handle.execute("SET LOCAL app.tenant = 'north'");
+                handle.execute("INSERT INTO sale VALUES (1)");
+            });
+        }
+    }
+
     @Test
     void deferredTriggerSeesTheSettingsOfTheLastTransactionButALaterRowDoesNot() throws Exception {
         stack.execute("""
@@ -218,17 +230,6 @@ class JoiningDataSourceTest {
                 CREATE FUNCTION note_tenant() RETURNS trigger LANGUAGE plpgsql
                     AS $$BEGIN INSERT INTO note VALUES ('deferred ' || current_setting('app.tenant')); RETURN NULL; END$$;
                 CREATE CONSTRAINT TRIGGER late AFTER INSERT ON sale INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION note_tenant()""");
-        class Sales {
-            @OnCommand(name = "sell", sharesTransaction = true)
-            void sell() {
-                Jdbi.create(joining).useTransaction(handle -> {
-                    handle.execute(
-                            "INSERT INTO note VALUES ('found ' || coalesce(current_setting('app.tenant', true), ''))");
-                    handle.execute("SET LOCAL app.tenant = 'north'");
-                    handle.execute("INSERT INTO sale VALUES (1)");
-                });
-            }
-        }
         for (int i = 0; i < 60; i++) {
             fixture.sendDue("sell", null);
         }

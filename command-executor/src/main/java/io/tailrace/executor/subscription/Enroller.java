@@ -62,11 +62,12 @@ public final class Enroller {
             Supplier<DataSource> pool,
             StopSignal stop,
             Clock clock,
+            Instant startedAt,
             Duration startTime) {
         TailraceConfig config = release.config();
         this.subscription = subscription;
         this.clock = clock;
-        this.startedAt = clock.instant();
+        this.startedAt = startedAt;
         this.latestBeginning = startedAt.plus(startTime);
         this.storedStart = new StoredStart(config, subscription, pool, clock);
         this.formerNames = new FormerNames(config, subscription.name());

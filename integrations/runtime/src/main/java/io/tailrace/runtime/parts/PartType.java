@@ -11,6 +11,7 @@ import io.tailrace.engine.EngineMetrics;
 import io.tailrace.executor.DeclaredSettings;
 import io.tailrace.executor.ExecutorChecks;
 import io.tailrace.executor.ExecutorPart;
+import io.tailrace.executor.FirstStart;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.metrics.ExecutorMetrics;
 import io.tailrace.kafka.topic.FittedPart;
@@ -35,12 +36,19 @@ public enum PartType {
      */
     public Part create(TailraceConfig config, Handlers handlers, MeterRegistry metrics, Clock clock, Runnable onStuck) {
         TailraceConfig declared = DeclaredSettings.apply(config, handlers);
-        Part part = FittedPart.of(declared, fitted -> createWith(fitted, handlers, metrics, clock, onStuck));
+        FirstStart firstStart = new FirstStart();
+        Part part =
+                FittedPart.of(declared, fitted -> createWith(fitted, handlers, metrics, clock, onStuck, firstStart));
         return this == EXECUTOR ? new StallWatch(part, declared, metrics, clock) : part;
     }
 
     private Part createWith(
-            TailraceConfig config, Handlers handlers, MeterRegistry metrics, Clock clock, Runnable onStuck) {
+            TailraceConfig config,
+            Handlers handlers,
+            MeterRegistry metrics,
+            Clock clock,
+            Runnable onStuck,
+            FirstStart firstStart) {
         return switch (this) {
             case ENGINE ->
                 MultiSourcePart.of(config, singleSource -> createEngine(singleSource, metrics, clock, onStuck));
@@ -50,7 +58,8 @@ public enum PartType {
             }
             case EXECUTOR -> {
                 ExecutorChecks.requireSources(config, handlers);
-                yield MultiSourcePart.of(config, singleSource -> executor(singleSource, handlers, metrics, clock));
+                yield MultiSourcePart.of(
+                        config, singleSource -> executor(singleSource, handlers, metrics, clock, firstStart));
             }
         };
     }
@@ -62,12 +71,14 @@ public enum PartType {
         return new CdcEngine(singleSource, metrics, clock, onStuck);
     }
 
-    private static Part executor(TailraceConfig singleSource, Handlers handlers, MeterRegistry metrics, Clock clock) {
+    private static Part executor(
+            TailraceConfig singleSource, Handlers handlers, MeterRegistry metrics, Clock clock, FirstStart firstStart) {
         ExecutorMetrics.removeGauges(metrics, singleSource.source().name());
         removeGauges(
                 metrics, UpkeepMetrics.PREFIX, "source", singleSource.source().name());
         return new ExecutorWithUpkeep(
-                new ExecutorPart(singleSource, handlers, metrics, clock), new Upkeep(singleSource, metrics, clock));
+                new ExecutorPart(singleSource, handlers, metrics, clock, firstStart),
+                new Upkeep(singleSource, metrics, clock));
     }
 
     /**
