@@ -17,7 +17,12 @@ import org.springframework.web.bind.annotation.PostMapping;
 import org.springframework.web.bind.annotation.RequestParam;
 import org.springframework.web.bind.annotation.RestController;
 
-/** A saga that reserves an item and charges for it. If the bank is too slow, it releases the item and refunds any money. */
+/**
+ * A saga that reserves an item and charges for it. If the bank is too slow, it releases the item and refunds any money.
+ *
+ * <p>Expire has no ordering key, because it would wait behind the charge that it limits. VoidCharge has the charge's key, so that
+ * it runs only after the charge's last call.
+ */
 @RestController
 class Checkouts {
     @TailraceCommand("checkout.charge")
@@ -26,11 +31,9 @@ class Checkouts {
     @TailraceCommand("checkout.settle")
     record Settle(UUID checkoutId, boolean paid) {}
 
-    // No ordering key, because the timeout would wait behind the charge that it limits.
     @TailraceCommand("checkout.expire")
     record Expire(UUID checkoutId) {}
 
-    // The charge's ordering key, so that it runs only after the charge's last call.
     @TailraceCommand("checkout.void-charge")
     record VoidCharge(@OrderingKey UUID checkoutId, UUID chargeId) {}
 
