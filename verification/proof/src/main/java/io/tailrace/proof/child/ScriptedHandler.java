@@ -32,8 +32,9 @@ public final class ScriptedHandler implements CommandHandler {
     public static final String SHARING_COMMAND = "prove-sharing";
 
     /** The SQL condition that leaves out the commands of schedules and limits, which are checked separately. */
-    public static final String IS_SCRIPTED = "command_name <> '" + OccurrenceHandler.COMMAND
-            + "' AND NOT starts_with(command_name, '" + LimitedHandlers.PREFIX + "')";
+    public static final String IS_SCRIPTED =
+            "command_name <> '" + OccurrenceHandler.COMMAND + "' AND NOT starts_with(command_name, '"
+                    + LimitedHandlers.PREFIX + "') AND command_name <> '" + LimitedHandlers.ANSWER + "'";
 
     /** Creates the tables for effects, for notes on runs that use no attempt, and for {@link #REPAIR_SQL}. */
     public static final String CREATE_TABLES = """
