@@ -192,8 +192,7 @@ class PrintedRemediesTest {
                 stopKeys(reason, List.of(COMMANDS), "shop.call", step(1));
                 yield () -> {
                     // The replay repeats the call.
-                    HANDLED.keySet()
-                            .removeIf(key -> key.endsWith(stops.getFirst().key()));
+                    stops.forEach(stop -> HANDLED.remove(COMMANDS + "/" + stop.key()));
                     stack.execute("ALTER TABLE tailrace.internal_command DROP CONSTRAINT no_answer");
                 };
             }
