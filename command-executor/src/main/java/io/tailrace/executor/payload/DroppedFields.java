@@ -2,6 +2,8 @@ package io.tailrace.executor.payload;
 
 import static io.tailrace.executor.payload.ExpectedFields.plain;
 
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.BooleanNode;
 import com.fasterxml.jackson.databind.node.IntNode;
@@ -53,12 +55,11 @@ final class DroppedFields {
         }
         try {
             String arrived = codec.write(read);
-            if (json.equals(arrived)) {
+            if (json.equals(arrived) || digest(json) == digest(arrived)) {
                 return Optional.empty();
             }
             DroppedFields search = new DroppedFields(payload, codec, json, arrived);
-            boolean isSame = digest(search.stored) == digest(search.arrived);
-            return Optional.ofNullable(isSame ? null : search.visit(payload, search.stored, List.of()))
+            return Optional.ofNullable(search.visit(payload, search.stored, List.of()))
                     .map(field -> field.getDeclaringClass().getName() + "." + field.getName());
         } catch (IOException | IllegalAccessException | RuntimeException _) {
             // A codec need not be able to write, and then nothing is known.
@@ -67,15 +68,29 @@ final class DroppedFields {
     }
 
     /** Ignores the order of members and elements, which spares a payload with a set the search. */
-    private static long digest(JsonNode json) {
-        long sum = json.isValueNode() ? json.hashCode() : 0;
-        for (JsonNode element : json.isArray() ? json : List.<JsonNode>of()) {
-            sum += digest(element);
+    private static long digest(String json) throws IOException {
+        try (JsonParser parser = Payloads.JSON.createParser(json)) {
+            parser.nextToken();
+            return digest(parser);
         }
-        for (Map.Entry<String, JsonNode> member : json.properties()) {
-            sum += digest(member.getValue()) * (2L * member.getKey().hashCode() + 1);
+    }
+
+    private static long digest(JsonParser json) throws IOException {
+        JsonToken first = json.currentToken();
+        long sum = switch (first) {
+            case START_ARRAY, START_OBJECT -> 0;
+            // A decimal in a map comes back as a double.
+            case VALUE_NUMBER_FLOAT -> Double.doubleToLongBits(json.getDoubleValue());
+            default -> json.getText().hashCode();
+        };
+        while (first.isStructStart() && !json.nextToken().isStructEnd()) {
+            sum += digest(json);
         }
-        return new SplittableRandom(sum).nextLong();
+        if (first == JsonToken.FIELD_NAME) {
+            json.nextToken();
+            sum = digest(json) * (2 * sum + 1);
+        }
+        return new SplittableRandom(sum + first.ordinal()).nextLong();
     }
 
     private @Nullable Field visit(@Nullable Object value, JsonNode json, List<String> path)
