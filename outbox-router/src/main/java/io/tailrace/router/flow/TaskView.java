@@ -7,6 +7,7 @@ import io.tailrace.contract.retry.ErrorDetails;
 import io.tailrace.kafka.history.RowWatch;
 import io.tailrace.kafka.store.RawRecord;
 import io.tailrace.router.lane.ByteStore;
+import io.tailrace.router.lane.KeyFilter;
 import io.tailrace.router.lane.LaneScheduler;
 import io.tailrace.router.lane.LaneStore;
 import io.tailrace.router.lane.StopChecks;
@@ -53,7 +54,8 @@ final class TaskView {
         this.clock = context.clock();
         this.watch = context.watch();
         this.history = stores.history();
-        this.dueIndex = new DueIndex(stores.due(), history, taskMetrics::commands);
+        this.dueIndex =
+                new DueIndex(stores.due(), history, new KeyFilter(context.dueKeySlots()), taskMetrics::commands);
         LaneStore laneStore =
                 new LaneStore(stores.lanes(), stores.rows(), dueIndex, policies.inputLimits(), taskMetrics);
         this.lanes = new LaneScheduler(laneStore);

@@ -11,24 +11,25 @@ import java.util.zip.CRC32C;
  * opens a task again after a restore, a standby's promotion or an aborted transaction, so a filter never outlives a
  * change that its owner did not make.
  *
- * <p>A key takes 5 to 11 bytes of a table of at most 4 MiB. Once a key did not fit, every key counts as present,
- * until all that did not fit are removed or the task opens again.
+ * <p>A key takes 11 to 22 bytes of a table of at most 8 MiB, however often it is added. Once a key did not fit, every key
+ * counts as present, until all that did not fit are removed or the task opens again.
  */
 public final class KeyFilter {
 
-    private static final int MIN_SLOTS = 16;
-    private static final int MAX_SLOTS = 1 << 20;
-    private static final int FREE = 0;
+    public static final int MAX_SLOTS = 1 << 20;
+
+    private static final int MIN_SLOTS = 4;
+    private static final long FREE = 0;
 
     private final CRC32C checksum = new CRC32C();
     private final int maxSlots;
 
-    /** A hash table with linear probing. Two keys with the same hash take two slots, so that either can be removed. */
-    private int[] slots = new int[MIN_SLOTS];
+    /** A hash table with linear probing. A slot has a hash in its upper half, and the count of its additions in the lower. */
+    private long[] slots = new long[MIN_SLOTS];
 
     private int used;
 
-    /** The number of keys that found the table full. */
+    /** The additions that found the table full. No count exceeds the truth, and this is what they lack together. */
     private long overflow;
 
     public KeyFilter() {
@@ -36,7 +37,7 @@ public final class KeyFilter {
     }
 
     /** @param maxSlots a power of two */
-    KeyFilter(int maxSlots) {
+    public KeyFilter(int maxSlots) {
         this.maxSlots = maxSlots;
     }
 
@@ -49,31 +50,33 @@ public final class KeyFilter {
         return overflow > 0 || slots[find(hash(key))] != FREE;
     }
 
-    /** Records a key that the store did not have. */
+    /** Records an entry that the store did not have. Several entries can have the same key. */
     public void add(Bytes key) {
         if (isFull() && slots.length < maxSlots) {
             grow();
         }
-        if (isFull()) {
+        int hash = hash(key);
+        int index = find(hash);
+        if (slots[index] != FREE) {
+            slots[index]++;
+        } else if (isFull()) {
             overflow++;
         } else {
-            insert(hash(key));
+            slots[index] = (long) hash << Integer.SIZE | 1;
             used++;
         }
     }
 
-    /** Records that a key is deleted. Call it once for each {@link #add}, or another key could be missed. */
+    /** Records that an entry is deleted. Call it once for each {@link #add}, or another entry could be missed. */
     public void remove(Bytes key) {
         int index = find(hash(key));
         if (slots[index] == FREE) {
             overflow = Math.max(0, overflow - 1);
-            return;
-        }
-        // The slot may be that of another key with the same hash, if this key did not fit. The other key then counts
-        // toward the overflow in its place.
-        free(index);
-        if (--used == 0 && slots.length > MIN_SLOTS) {
-            slots = new int[MIN_SLOTS];
+        } else if ((int) --slots[index] == 0) {
+            free(index);
+            if (--used == 0 && slots.length > MIN_SLOTS) {
+                slots = new long[MIN_SLOTS];
+            }
         }
     }
 
@@ -82,11 +85,11 @@ public final class KeyFilter {
     }
 
     private void grow() {
-        int[] previous = slots;
-        slots = new int[2 * previous.length];
-        for (int hash : previous) {
-            if (hash != FREE) {
-                insert(hash);
+        long[] previous = slots;
+        slots = new long[2 * previous.length];
+        for (long slot : previous) {
+            if (slot != FREE) {
+                slots[find(hashIn(slot))] = slot;
             }
         }
     }
@@ -94,25 +97,21 @@ public final class KeyFilter {
     /** Returns the slot that holds the hash, or the free slot at which the search ends. */
     private int find(int hash) {
         int index = wrap(hash);
-        while (slots[index] != FREE && slots[index] != hash) {
+        while (slots[index] != FREE && hashIn(slots[index]) != hash) {
             index = wrap(index + 1);
         }
         return index;
     }
 
-    private void insert(int hash) {
-        int index = wrap(hash);
-        while (slots[index] != FREE) {
-            index = wrap(index + 1);
-        }
-        slots[index] = hash;
+    private static int hashIn(long slot) {
+        return (int) (slot >> Integer.SIZE);
     }
 
     /** Moves later hashes into the gap, where it would otherwise end the search for them. */
     private void free(int index) {
         int gap = index;
         for (int next = wrap(gap + 1); slots[next] != FREE; next = wrap(next + 1)) {
-            if (wrap(next - slots[next]) >= wrap(next - gap)) {
+            if (wrap(next - hashIn(slots[next])) >= wrap(next - gap)) {
                 slots[gap] = slots[next];
                 gap = next;
             }
@@ -128,7 +127,6 @@ public final class KeyFilter {
         checksum.reset();
         checksum.update(key.array(), 0, key.length());
         // A CRC is linear, so similar keys could fill neighboring slots. The reversed product depends on all its bits.
-        int hash = Integer.reverseBytes((int) checksum.getValue() * 0x9E3779B9);
-        return hash == FREE ? 1 : hash;
+        return Integer.reverseBytes((int) checksum.getValue() * 0x9E3779B9);
     }
 }

@@ -5,11 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.tailrace.contract.record.Bytes;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
-import java.util.Set;
 import java.util.stream.IntStream;
 import java.util.zip.CRC32C;
 import net.jqwik.api.ForAll;
@@ -24,16 +22,16 @@ class KeyFilterTest {
     @Property(tries = 200)
     void neverMissesAKey(@ForAll long seed) {
         Random random = new Random(seed);
-        KeyFilter filter = new KeyFilter(16 << random.nextInt(4));
-        Set<Bytes> present = new HashSet<>();
+        KeyFilter filter = new KeyFilter(4 << random.nextInt(6));
+        List<Bytes> present = new ArrayList<>();
         int candidates = 2 + random.nextInt(KEYS.size() - 1);
         for (int step = 0; step < 300; step++) {
             Bytes key = KEYS.get(random.nextInt(candidates));
-            if (present.add(key)) {
-                filter.add(key);
-            } else {
-                present.remove(key);
+            if (random.nextInt(4) > 0 && present.remove(key)) {
                 filter.remove(key);
+            } else {
+                present.add(key);
+                filter.add(key);
             }
             assertThat(present).allMatch(filter::mayContain);
             assertThat(filter.isEmpty()).isEqualTo(present.isEmpty());
@@ -54,11 +52,13 @@ class KeyFilterTest {
     void reportsEveryKeyOnlyWhileSomeDoNotFit() {
         KeyFilter filter = new KeyFilter(16);
         Bytes absent = Bytes.utf8("absent");
-        KEYS.subList(0, 12).forEach(filter::add);
+        // Two pairs share their slots, and a key takes one however often it is added.
+        KEYS.subList(0, 14).forEach(filter::add);
+        IntStream.range(0, 100).forEach(_ -> filter.add(KEYS.get(5)));
         assertThat(filter.mayContain(absent)).isFalse();
-        filter.add(KEYS.get(12));
+        filter.add(KEYS.get(14));
         assertThat(filter.mayContain(absent)).isTrue();
-        filter.remove(KEYS.get(12));
+        filter.remove(KEYS.get(14));
         assertThat(filter.mayContain(absent)).isFalse();
     }
 

@@ -8,6 +8,7 @@ import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Place;
 import io.tailrace.kafka.store.LaneKey;
 import io.tailrace.kafka.store.RawRecord;
+import io.tailrace.router.lane.KeyFilter;
 import io.tailrace.router.lane.MemoryStore;
 import io.tailrace.router.lane.WorkBudget;
 import java.util.ArrayList;
@@ -34,7 +35,7 @@ class DueIndexTest {
         MemoryStore store = new MemoryStore();
         MemoryStore history = new MemoryStore();
         long[] counted = {0};
-        DueIndex index = new DueIndex(store, history, count -> counted[0] = count);
+        DueIndex index = new DueIndex(store, history, new KeyFilter(), count -> counted[0] = count);
         Map<String, Long> expected = new HashMap<>();
         int[] counter = {1_000};
         long now = 0;
@@ -85,7 +86,7 @@ class DueIndexTest {
                     }
                 }
                 default -> {
-                    index = new DueIndex(store, history, count -> counted[0] = count);
+                    index = new DueIndex(store, history, new KeyFilter(), count -> counted[0] = count);
                     index.initialize();
                 }
             }
@@ -103,7 +104,7 @@ class DueIndexTest {
         Random random = new Random(seed);
         MemoryStore store = new MemoryStore();
         MemoryStore past = new MemoryStore();
-        DueIndex index = new DueIndex(store, past, _ -> {});
+        DueIndex index = new DueIndex(store, past, new KeyFilter(), _ -> {});
         List<String> sources = List.of("", "a", "b");
         Map<String, Long> time = new HashMap<>(Map.of("", 1L, "a", 1L, "b", 1L));
         Map<String, DueEntry.Command> waiting = new HashMap<>();
@@ -122,7 +123,7 @@ class DueIndexTest {
                 }
                 case 4 -> {
                     index.storeClocks();
-                    index = new DueIndex(store, past, _ -> {});
+                    index = new DueIndex(store, past, new KeyFilter(), _ -> {});
                     index.initialize();
                 }
                 default -> {
@@ -153,7 +154,7 @@ class DueIndexTest {
         Random random = new Random(seed);
         MemoryStore store = new MemoryStore();
         MemoryStore past = new MemoryStore();
-        DueIndex index = new DueIndex(store, past, _ -> {});
+        DueIndex index = new DueIndex(store, past, new KeyFilter(), _ -> {});
         Map<LaneKey, Long> waiting = new HashMap<>();
         long now = 20;
         for (int step = 0; step < 400; step++) {
@@ -167,7 +168,7 @@ class DueIndexTest {
                     waiting.put(lane, at);
                 }
                 case 8 -> {
-                    index = new DueIndex(store, past, _ -> {});
+                    index = new DueIndex(store, past, new KeyFilter(), _ -> {});
                     index.initialize();
                 }
                 default -> {
@@ -190,7 +191,7 @@ class DueIndexTest {
     @Test
     void timersLeapOverTheCommandsOfOneInstant() {
         MemoryStore store = new MemoryStore();
-        DueIndex index = new DueIndex(store, history, _ -> {});
+        DueIndex index = new DueIndex(store, history, new KeyFilter(), _ -> {});
         for (int i = 0; i < 1_000; i++) {
             index.add(command(5, i, "c" + i));
         }
@@ -206,7 +207,7 @@ class DueIndexTest {
     @Test
     void timersDoNotPassAgainOverCommandsThatWaitForASource() {
         MemoryStore store = new MemoryStore();
-        DueIndex index = new DueIndex(store, history, _ -> {});
+        DueIndex index = new DueIndex(store, history, new KeyFilter(), _ -> {});
         for (int i = 1; i <= 1_000; i++) {
             index.add(command(100 + i, i, "c" + i, "silent"));
         }
@@ -227,8 +228,8 @@ class DueIndexTest {
     @Test
     void namesASourceThatHasSentNothingSinceAnOlderReleaseStoredItsCommand() {
         MemoryStore store = new MemoryStore();
-        new DueIndex(store, new MemoryStore(), _ -> {}).add(command(10, 1, "stored", "gone"));
-        DueIndex index = new DueIndex(store, history, _ -> {});
+        new DueIndex(store, new MemoryStore(), new KeyFilter(), _ -> {}).add(command(10, 1, "stored", "gone"));
+        DueIndex index = new DueIndex(store, history, new KeyFilter(), _ -> {});
         index.initialize();
         List<DueEntry> fired = new ArrayList<>();
 
@@ -242,9 +243,9 @@ class DueIndexTest {
     @Test
     void removesLeftoversOfOlderReleaseOnStart() {
         MemoryStore store = new MemoryStore();
-        new DueIndex(store, new MemoryStore(), _ -> {}).add(command(DueIndex.NOTHING_DUE, 1, "never"));
-        new DueIndex(new MemoryStore(), history, _ -> {}).add(command(10, 2, "fired"));
-        DueIndex index = new DueIndex(store, history, _ -> {});
+        new DueIndex(store, new MemoryStore(), new KeyFilter(), _ -> {}).add(command(DueIndex.NOTHING_DUE, 1, "never"));
+        new DueIndex(new MemoryStore(), history, new KeyFilter(), _ -> {}).add(command(10, 2, "fired"));
+        DueIndex index = new DueIndex(store, history, new KeyFilter(), _ -> {});
         assertThat(index.isRedundant(command(20, 3, "fired"), false)).isFalse();
         index.initialize();
         assertThat(store.entries).isEmpty();
@@ -254,7 +255,7 @@ class DueIndexTest {
     @Test
     void scansStartAfterFiredEntries() {
         MemoryStore store = new MemoryStore();
-        DueIndex index = new DueIndex(store, history, _ -> {});
+        DueIndex index = new DueIndex(store, history, new KeyFilter(), _ -> {});
         for (int i = 0; i < 1_000; i++) {
             index.add(command(5, i, "c" + i));
         }
@@ -276,7 +277,7 @@ class DueIndexTest {
     @Test
     void firesEarlierEntryAddedDuringFiring() {
         MemoryStore store = new MemoryStore();
-        DueIndex index = new DueIndex(store, history, _ -> {});
+        DueIndex index = new DueIndex(store, history, new KeyFilter(), _ -> {});
         LaneKey lane = LaneKey.of("x", "s", "k", "-");
         index.add(command(10, 1, "first"));
         index.add(command(20, 2, "last"));
@@ -293,7 +294,7 @@ class DueIndexTest {
 
     @Test
     void firesEntryAddedWithinCurrentBatchInOrder() {
-        DueIndex index = new DueIndex(new MemoryStore(), history, _ -> {});
+        DueIndex index = new DueIndex(new MemoryStore(), history, new KeyFilter(), _ -> {});
         index.add(command(10, 1, "first"));
         index.add(command(20, 2, "last"));
         List<Long> fired = new ArrayList<>();

@@ -19,6 +19,7 @@ import io.tailrace.kafka.store.StoredRowPrefix;
 import io.tailrace.kafka.store.UnusableStateException;
 import io.tailrace.kafka.topic.KeyPartitions;
 import io.tailrace.kafka.topic.TopicSpec;
+import io.tailrace.router.lane.KeyFilter;
 import io.tailrace.router.lane.MemoryStore;
 import io.tailrace.router.state.StateSplit.Store;
 import io.tailrace.router.topology.RouterTopology;
@@ -144,7 +145,7 @@ class StateSplitTest {
         static Task of(int partition, int count) {
             Task task = new Task();
             MemoryStore past = task.store(Store.PAST);
-            DueIndex due = new DueIndex(task.store(Store.DUE), past, _ -> {});
+            DueIndex due = new DueIndex(task.store(Store.DUE), past, new KeyFilter(), _ -> {});
             new SourceEpochs(past).recordDispatch(SOURCE, new Place(2, 0));
             new FinishedRevisions(past).add(Topics.COMMANDS, SOURCE, "finished", 3);
             if (partition == PARENT) {

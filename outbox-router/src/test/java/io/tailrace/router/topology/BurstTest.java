@@ -62,6 +62,39 @@ class BurstTest {
         }
     }
 
+    @Test
+    void commandOfAnotherKeyPassesTheBurstAlthoughItsKeyHasOneForNextMonth() {
+        try (RouterTestDriver driver = new RouterTestDriver(CONTEXT)) {
+            scheduleBurst(driver, true);
+            driver.sendCommand("later", "ship-order", "other", BURST_TIME.plus(Duration.ofDays(30)));
+            driver.advance(TICK);
+            driver.clock.advance(UNTIL_BURST);
+
+            driver.sendCommand("passes", "ship-order", "other", driver.clock.instant());
+            driver.sendCommand("follows", "ship-order", "k", driver.clock.instant());
+
+            assertThat(driver.readIds(COMMANDS)).containsExactly("burst 0", "burst 1", "passes", "burst 2", "burst 3");
+        }
+    }
+
+    @Test
+    void commandsQueueAfterARestartOnlyUntilTheFirstTickHasReadTheKeys() {
+        PreloadedStores stores;
+        try (RouterTestDriver driver = new RouterTestDriver(CONTEXT)) {
+            scheduleBurst(driver, true);
+            stores = driver.copyStores();
+        }
+        try (RouterTestDriver driver = restart(stores)) {
+            driver.clock.advance(UNTIL_BURST.plusSeconds(1));
+
+            driver.sendCommand("in doubt", "ship-order", "one", driver.clock.instant());
+            driver.advance(TICK);
+            driver.sendCommand("passes", "ship-order", "other", driver.clock.instant());
+
+            assertThat(driver.readIds(COMMANDS)).endsWith("passes").doesNotContain("in doubt");
+        }
+    }
+
     private static void assertInputPasses(RouterTestDriver driver) {
         driver.sendEvent("event", "sales.order-placed", "k");
         driver.sendCommand("no key", "ship-order", null, driver.clock.instant());

@@ -96,6 +96,9 @@ public final class SimulatedRouter implements AutoCloseable {
 
     private static final RetryPolicy RETRY = new RetryPolicy(Duration.ofSeconds(10), Duration.ofSeconds(300), 5);
 
+    /** The filter is full with three keys. */
+    private static final int DUE_KEY_SLOTS = 4;
+
     /** A record that the router has read or written. */
     public record TopicRecord(
             String topic, @Nullable Bytes key, @Nullable Bytes value, Headers headers) {
@@ -374,8 +377,9 @@ public final class SimulatedRouter implements AutoCloseable {
                 new InputLimits(maxMessageBytes),
                 new RecordRedactor(RedactConfig.NONE.secrets(), topics, maxMessageBytes, false),
                 new DeadLetterFormat(maxMessageBytes + TopicsConfig.OVERHEAD_BYTES, false));
-        RouterContext routerContext =
-                new RouterContext(topics, subscriptions, decider, rules, METRICS, clock, _ -> true);
+        RouterContext routerContext = new RouterContext(
+                        topics, subscriptions, decider, rules, METRICS, clock, _ -> true)
+                .withDueKeySlots(DUE_KEY_SLOTS);
         return new TopologyTestDriver(RouterTopology.build(routerContext, stores), settings, Instant.ofEpochMilli(0));
     }
 

@@ -8,6 +8,7 @@ import io.tailrace.router.topology.SimulatedRouter.TopicRecord;
 import io.tailrace.system.simulation.GuaranteeViolation.Guarantee;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -80,10 +81,12 @@ final class InvariantChecker {
         }
     }
 
-    /** Checks that the rows of each key finished in commit order, except for legitimately reordered rows. */
+    /** Checks that the rows of each key finished in the order in which they fell due, except for legitimately reordered rows. */
     void checkOrder(Collection<ModelRow> committed) {
         Map<ModelRow, Integer> places = new HashMap<>();
-        committed.forEach(row -> places.put(row, places.size()));
+        committed.stream()
+                .sorted(Comparator.comparing(row -> row.dueAt))
+                .forEach(row -> places.put(row, places.size()));
         Map<String, List<ModelRow>> byKey = done.stream()
                 .filter(row -> !row.reordered && places.containsKey(row))
                 .collect(Collectors.groupingBy(

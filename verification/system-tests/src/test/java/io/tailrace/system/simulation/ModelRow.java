@@ -3,6 +3,7 @@ package io.tailrace.system.simulation;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.router.topology.SimulatedRouter;
 import java.nio.charset.StandardCharsets;
+import java.time.Instant;
 import java.util.Objects;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
@@ -44,6 +45,9 @@ final class ModelRow {
 
     /** Whether an operator, the application or a failover has legitimately changed the row's order. */
     boolean reordered;
+
+    /** When a command takes its place in the order of its key: at its commit, or at its time if that is later. */
+    Instant dueAt = Instant.EPOCH;
 
     ModelRow(String name, UUID id, String key, String script) {
         this.name = name;

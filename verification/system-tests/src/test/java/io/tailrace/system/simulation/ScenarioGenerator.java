@@ -41,6 +41,7 @@ final class ScenarioGenerator {
     private final boolean hasLateReplies;
     private final boolean hasRenames;
     private final boolean hasDowntimes;
+    private final boolean hasDueBurst;
     private final int maxBurst;
     private final int longestPass;
     private int rows;
@@ -54,6 +55,7 @@ final class ScenarioGenerator {
         this.hasLateReplies = random.nextBoolean();
         this.hasRenames = seed % 3 == 0;
         this.hasDowntimes = seed % 5 == 0;
+        this.hasDueBurst = seed % 4 == 0;
         this.longestPass = random.nextBoolean() ? 1 : TIMES.size() - 1;
         this.maxBurst = isSmall ? 5 : pick(new Integer[] {1, 3, 8});
     }
@@ -106,7 +108,35 @@ final class ScenarioGenerator {
         for (int left = hasDowntimes ? 1 + random.nextInt(2) : 0; left > 0; left--) {
             steps.addAll(1 + random.nextInt(steps.size()), downtime(hasCommands, hasEvents));
         }
+        if (hasDueBurst && hasCommands) {
+            steps.addAll(dueBurst());
+        }
         return new SimulationScenario(steps);
+    }
+
+    /** Commands of several keys fall due together. New ones arrive, and some change, before the router has fired them all. */
+    private List<SimulationStep> dueBurst() {
+        List<String> ofBurst = nonEmptySubset(List.of("k1", "k2", "h1", "k3", "k4", "k5"));
+        Supplier<String> key = () -> draw(ofBurst, 1).getFirst();
+        int first = rows + 1;
+        Supplier<String> row = () -> "r" + random.nextInt(first, rows + 1);
+        Duration delay = TIMES.get(random.nextInt(4));
+        List<SimulationStep> steps = new ArrayList<>();
+        for (int left = random.nextInt(6, 20); left > 0; left--) {
+            steps.add(new SimulationStep.Command(newRowName(), key.get(), delay, ""));
+        }
+        steps.addAll(List.of(work(), new SimulationStep.Pass(delay)));
+        for (int left = random.nextInt(2, 8); left > 0; left--) {
+            steps.add(
+                    switch (random.nextInt(8)) {
+                        case 0 -> new SimulationStep.RestartRouter();
+                        case 1 -> new Intervention.Cancel(row.get());
+                        case 2 -> new Intervention.Reschedule(row.get(), time());
+                        default -> new SimulationStep.Command(newRowName(), key.get(), Duration.ZERO, "");
+                    });
+            steps.addAll(List.of(new SimulationStep.Publish(maxBurst, 0), new SimulationStep.Route(1 + maxBurst)));
+        }
+        return steps;
     }
 
     /** It matters most to a key whose rows wait, are unread, and are not yet published. */

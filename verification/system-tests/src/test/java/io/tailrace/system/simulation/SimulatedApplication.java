@@ -59,7 +59,8 @@ final class SimulatedApplication {
     }
 
     private void insert(ModelRow row, Duration delay, String payload) throws SQLException {
-        row.reordered = !delay.isZero();
+        row.dueAt = world.now().plus(delay);
+        row.reordered = delay.equals(FOREVER);
         world.database().queryAndCommit(world.now(), INSERT, row.id, "run-" + row.key, row.key, runAt(delay), payload);
         world.captureWal();
     }
@@ -87,8 +88,7 @@ final class SimulatedApplication {
 
     void reschedule(String name, Duration delay) throws SQLException {
         if (change(name, "SELECT tailrace.reschedule_command(?, ?::timestamptz)", runAt(delay))) {
-            // A command that stays due keeps its place.
-            Objects.requireNonNull(find(name)).reordered |= !delay.isZero();
+            onNewTime(Objects.requireNonNull(find(name)), delay);
         }
     }
 
@@ -96,9 +96,14 @@ final class SimulatedApplication {
         ModelRow row = find(name);
         if (row != null && row.isEvent()) {
             world.operator().runEventNow(row);
-        } else {
-            change(name, "SELECT tailrace.run_command_now(?)");
+        } else if (change(name, "SELECT tailrace.run_command_now(?)")) {
+            onNewTime(Objects.requireNonNull(row), Duration.ZERO);
         }
+    }
+
+    /** A command that stays due keeps its place. */
+    private void onNewTime(ModelRow row, Duration delay) {
+        row.reordered |= !delay.isZero() || row.dueAt.isAfter(world.now());
     }
 
     void requeue(String name) throws SQLException {

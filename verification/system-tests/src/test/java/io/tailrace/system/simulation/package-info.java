@@ -34,7 +34,7 @@
  *   <li>every due row finishes within four hours of the last fault; after a failover an event may take a day longer;
  *   <li>keys move again without upkeep, unless a step has changed table, stores or clock behind the router's back;
  *   <li>no row is processed twice, every event follows the current routes and its contract, and every dead command has a dead letter;
- *   <li>the rows of a key finish in commit order, unless they were legitimately reordered;
+ *   <li>the rows of a key finish in the order in which they fell due, unless they were legitimately reordered;
  *   <li>no row uses more attempts than it had failures, or becomes a dead letter without a failure;
  *   <li>a command whose cancellation was requested is not retried, and does not become a dead letter;
  *   <li>the last change of an entity is seen by a run of its deduplicated command;
