@@ -67,10 +67,13 @@ find_java() {
 # Prints the given JVM options without those that the user's own replace. The JVM reads JAVA_TOOL_OPTIONS and JDK_JAVA_OPTIONS before the
 # command line, so the default heap size would override the user's. Selecting two collectors is an error.
 not_replaced() {
-    users=" ${TAILRACE_JAVA_OPTS:-} ${JDK_JAVA_OPTIONS:-} ${JAVA_TOOL_OPTIONS:-} "
+    # shellcheck disable=SC2086  # turns tabs and line breaks into spaces
+    users=$(set -f && printf ' %s ' ${TAILRACE_JAVA_OPTS:-} ${JDK_JAVA_OPTIONS:-} ${JAVA_TOOL_OPTIONS:-} ${_JAVA_OPTIONS:-} | tr -d "\"'")
     for option; do
         case $option in
             -Xmx*) case $users in *' -Xmx'* | *' -XX:MaxHeapSize='* | *' -XX:MaxRAMPercentage='*) continue ;; esac ;;
+            # An initial heap above the user's maximum is an error. A file of options may state one too.
+            -Xms*) case $users in *' -Xm'[snx]* | *HeapSize=* | *' -XX:'*RAM* | *' @'* | *' -XX:VMOptionsFile='* | *' -XX:Flags='*) continue ;; esac ;;
             -XX:+Use*GC) case $users in *' -XX:+Use'*'GC '*) continue ;; esac ;;
         esac
         printf '%s ' "$option"
@@ -230,7 +233,9 @@ launch() {
             # With only C1 the code cache shrinks, and each growth of the metaspace costs a full collection.
             options='-Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=128m -XX:MetaspaceSize=128m'
             ;;
-        run | console) options='-Xmx512m -XX:+ExitOnOutOfMemoryError' ;;
+        # G1 would shrink the heap in a backlog, and then collect it without a break.
+        run) options='-Xms512m -Xmx512m -XX:+ExitOnOutOfMemoryError' ;;
+        console) options='-Xmx512m -XX:+ExitOnOutOfMemoryError' ;;
         *) options='-Xmx512m -XX:+UseSerialGC -XX:TieredStopAtLevel=1' ;;
     esac
     # The JVM warns about RocksDB's native library and Kafka's use of Unsafe to unmap files, unless these are allowed.

@@ -29,6 +29,25 @@ class LaunchTest {
                 .isEqualTo(expected);
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "run, TAILRACE_JAVA_OPTS, -Da=-Xmx, true",
+        "console, TAILRACE_JAVA_OPTS, -Da=b, false",
+        "run, TAILRACE_JAVA_OPTS, -Xmx256m, false",
+        "run, JAVA_TOOL_OPTIONS, '-Da=b\t-Xms64m', false",
+        "run, JAVA_TOOL_OPTIONS, -XX:MaxHeapSize=256m, false",
+        "run, JDK_JAVA_OPTIONS, -XX:InitialRAMPercentage=5, false",
+        "run, JDK_JAVA_OPTIONS, '\"-Xmx256m\"', false",
+        "run, JDK_JAVA_OPTIONS, @options, false",
+        "run, _JAVA_OPTIONS, -Xmx256m, false",
+    })
+    void runStartsWithItsWholeHeapUnlessTheUserStatesASize(String verb, String variable, String value, boolean isWhole)
+            throws Exception {
+        String script = "find_java() { echo 25 echo; }; lib=/lib; launch " + verb;
+
+        assertThat(shell(Map.of(variable, value), script).contains("-Xms512m")).isEqualTo(isWhole);
+    }
+
     @Test
     void replacesAsciiLocaleWithUtf8() throws Exception {
         assertThat(shell(Map.of("LC_ALL", "C"), "use_utf8; locale charmap")).isEqualTo("UTF-8");
@@ -77,7 +96,8 @@ class LaunchTest {
     private static String shell(Map<String, String> variables, String script) throws IOException, InterruptedException {
         ProcessBuilder builder = new ProcessBuilder("sh", "-eu", "-c", "home=/; . ./src/main/sh/launch.sh; " + script)
                 .redirectErrorStream(true);
-        List.of("TAILRACE_JAVA_OPTS", "JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS").forEach(builder.environment()::remove);
+        List.of("TAILRACE_JAVA_OPTS", "JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "_JAVA_OPTIONS")
+                .forEach(builder.environment()::remove);
         builder.environment().putAll(variables);
         Process process = builder.start();
         String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8).strip();
