@@ -2,11 +2,16 @@ package io.tailrace.benchmarks;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tailrace.benchmarks.harness.BenchmarkOptions;
+import io.tailrace.benchmarks.harness.Figure;
+import io.tailrace.benchmarks.harness.Turn;
+import java.time.LocalTime;
+import java.time.ZoneId;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.ResourceBundle;
 import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
@@ -77,5 +82,19 @@ abstract class Benchmark implements Callable<Integer> {
         }
         versions.put("java", System.getProperty("java.runtime.version", "unknown"));
         return versions;
+    }
+
+    /** Leaves out the turns of inserts, which are too many. */
+    static void progress(Subject subject, Turn turn) {
+        if (!turn.figures().containsKey(Figure.MICROS_PER_ROW)) {
+            progress(turn.figures().entrySet().stream()
+                    .map(each -> each.getKey().key + "=" + each.getKey().text(each.getValue()))
+                    .collect(Collectors.joining(" ", "  " + subject + ": ", "")));
+        }
+    }
+
+    /** The time tells which part of a profile belongs to which line. */
+    static void progress(String text) {
+        System.err.printf("%tT %s%n", LocalTime.now(ZoneId.systemDefault()), text);
     }
 }

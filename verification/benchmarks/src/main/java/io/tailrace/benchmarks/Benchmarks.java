@@ -8,7 +8,13 @@ import picocli.CommandLine.Command;
 @Command(
         name = "run",
         description = "Benchmarks Tailrace against alternatives, on embedded servers.",
-        subcommands = {TableBenchmark.class, NoisyBenchmark.class, FootprintBenchmark.class, GrowthBenchmark.class},
+        subcommands = {
+            TableBenchmark.class,
+            ShapesBenchmark.class,
+            NoisyBenchmark.class,
+            FootprintBenchmark.class,
+            GrowthBenchmark.class
+        },
         mixinStandardHelpOptions = true)
 public final class Benchmarks {
 

@@ -10,7 +10,6 @@ import io.tailrace.benchmarks.harness.BusyCore;
 import io.tailrace.benchmarks.harness.CommandTurns;
 import io.tailrace.benchmarks.harness.CommandTurns.Work;
 import io.tailrace.benchmarks.harness.EventTurns;
-import io.tailrace.benchmarks.harness.Figure;
 import io.tailrace.benchmarks.harness.InsertForm;
 import io.tailrace.benchmarks.harness.InsertTrial;
 import io.tailrace.benchmarks.harness.ReceivingTurns;
@@ -21,8 +20,6 @@ import io.tailrace.benchmarks.harness.WebhookTurns.Sender;
 import io.tailrace.testkit.RegistryServer;
 import java.time.Duration;
 import java.time.InstantSource;
-import java.time.LocalTime;
-import java.time.ZoneId;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -60,10 +57,13 @@ final class TableBenchmark extends Benchmark {
     /** About what a service takes that commits a transaction for each request. */
     static final int SLOW_RECEIVER_MILLIS = 20;
 
+    /** About what a flush takes on network storage, or with a synchronous standby. */
+    static final Duration SLOW_FLUSH = Duration.ofMillis(2);
+
     @Option(
             names = "--lines",
             split = ",",
-            defaultValue = "insert,backlog,latency,headroom,cold,commands,import,spring,cluster",
+            defaultValue = "insert,backlog,latency,headroom,cold,commands,slow-commits,import,spring,cluster",
             description = "Lines to measure: ${COMPLETION-CANDIDATES}.")
     private List<TableLine> lines = new ArrayList<>();
 
@@ -100,7 +100,13 @@ final class TableBenchmark extends Benchmark {
     void measure() {
         measure(this::inserts, TableLine.INSERT);
         measure(this::events, TableLine.BACKLOG, TableLine.LATENCY, TableLine.HEADROOM);
-        measure(this::commands, TableLine.COLD, TableLine.COMMANDS, TableLine.VACUUM, TableLine.IMPORT);
+        measure(
+                this::commands,
+                TableLine.COLD,
+                TableLine.COMMANDS,
+                TableLine.SLOW_COMMITS,
+                TableLine.VACUUM,
+                TableLine.IMPORT);
         measure(this::spring, TableLine.SPRING);
         measure(this::cluster, TableLine.CLUSTER);
         measure(this::webhooks, TableLine.WEBHOOKS);
@@ -159,6 +165,10 @@ final class TableBenchmark extends Benchmark {
                         turn(Subject.COMMANDS, () -> own.rate(Work.COMMAND)),
                         turn(Subject.COMMANDS_PEER, () -> peer.rate(Work.COMMAND)),
                         turn(Subject.COMMANDS_SHARED, () -> own.rate(Work.SHARED_COMMAND))),
+                TableLine.SLOW_COMMITS,
+                List.of(
+                        turn(Subject.SLOW_COMMITS_PEER, () -> peer.rateWithSlowCommits(Work.COMMAND, SLOW_FLUSH)),
+                        turn(Subject.SLOW_COMMITS, () -> own.rateWithSlowCommits(Work.COMMAND, SLOW_FLUSH))),
                 TableLine.VACUUM,
                 List.of(
                         turn(Subject.UNHELD_PEER, () -> peer.rate(Work.COMMAND, bursts, false)),
@@ -294,7 +304,7 @@ final class TableBenchmark extends Benchmark {
     private static int missedWarmUp(TableLine line) {
         return switch (line) {
             case LATENCY, HEADROOM -> TableLine.BACKLOG.warmUpSeconds;
-            case COMMANDS, VACUUM, IMPORT -> TableLine.COLD.measuredSeconds;
+            case COMMANDS, SLOW_COMMITS, VACUUM, IMPORT -> TableLine.COLD.measuredSeconds;
             case RECEIVING_LATENCY -> TableLine.RECEIVING.warmUpSeconds;
             case INSERT, BACKLOG, COLD, SPRING, CLUSTER, WEBHOOKS, RECEIVING, CONTRACTS -> 0;
         };
@@ -321,25 +331,11 @@ final class TableBenchmark extends Benchmark {
     }
 
     private static Rounds rounds(BenchmarkEnvironment environment, List<Map.Entry<Subject, Callable<Turn>>> turns) {
-        return new Rounds(turns, InstantSource.system(), environment::compilerTime, TableBenchmark::progress);
+        return new Rounds(turns, InstantSource.system(), environment::compilerTime, Benchmark::progress);
     }
 
     private static Duration seconds(int usual, int percent) {
         return Duration.ofMillis(10L * usual * percent);
-    }
-
-    /** Leaves out the turns of inserts, which are too many. */
-    private static void progress(Subject subject, Turn turn) {
-        if (!turn.figures().containsKey(Figure.MICROS_PER_ROW)) {
-            progress(turn.figures().entrySet().stream()
-                    .map(each -> each.getKey().key + "=" + each.getKey().text(each.getValue()))
-                    .collect(Collectors.joining(" ", "  " + subject + ": ", "")));
-        }
-    }
-
-    /** The time tells which part of a profile belongs to which line. */
-    private static void progress(String text) {
-        System.err.printf("%tT %s%n", LocalTime.now(ZoneId.systemDefault()), text);
     }
 
     @Override

@@ -15,6 +15,7 @@ enum TableLine {
     /** Two contenders have a minute each, and some time passes between the turns. */
     COLD(0, 140),
     COMMANDS(130, 160),
+    SLOW_COMMITS(10, 70),
     VACUUM(0, 340),
     IMPORT(0, 130),
     SPRING(300, 200),

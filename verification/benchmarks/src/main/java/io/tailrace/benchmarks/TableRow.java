@@ -61,6 +61,13 @@ record TableRow(String work, String beside, Subject baseline, Subject subject, F
             rate("commands, a transaction each", SCHEDULER, Subject.COMMANDS_PEER, Subject.COMMANDS),
             rate("the same in a JVM's first minute of load", SCHEDULER, Subject.COLD_PEER, Subject.COLD),
             rate("commands, shared transactions", SCHEDULER, Subject.COMMANDS_PEER, Subject.COMMANDS_SHARED),
+            rate("a subscription, shared transactions", SCHEDULER, Subject.COMMANDS_PEER, Subject.EVENTS_SHARED),
+            rate(
+                    "commands, a transaction each, %d ms for each flush"
+                            .formatted(TableBenchmark.SLOW_FLUSH.toMillis()),
+                    SCHEDULER,
+                    Subject.SLOW_COMMITS_PEER,
+                    Subject.SLOW_COMMITS),
             rate("Spring and JPA: @OnCommand, a transaction each", SCHEDULER, Subject.SPRING_PEER, Subject.SPRING),
             rate("Spring and JPA: @OnCommand, shared", SCHEDULER, Subject.SPRING_PEER, Subject.SPRING_SHARED),
             rate("Spring and JPA: @OnEvent, shared", SCHEDULER, Subject.SPRING_PEER, Subject.SPRING_EVENTS),

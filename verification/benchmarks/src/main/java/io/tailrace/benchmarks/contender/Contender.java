@@ -22,6 +22,8 @@ public enum Contender {
     TAILRACE_EVENTS(OutboxKind.TAILRACE),
     /** Engine, router, executor and upkeep, from the inserted command to its handler's effect. */
     TAILRACE_COMMANDS(OutboxKind.COMMANDS),
+    /** The same with a subscription, whose handler shares transactions. */
+    TAILRACE_SHARING(OutboxKind.COMMANDS),
     /** The same in a Spring service with JPA and annotated handlers. */
     TAILRACE_SPRING(OutboxKind.COMMANDS),
     /** Engine, router, executor and upkeep, from the inserted command or event to its webhook's receiver. */
@@ -78,6 +80,7 @@ public enum Contender {
     public boolean isTailrace() {
         return this == TAILRACE_EVENTS
                 || this == TAILRACE_COMMANDS
+                || this == TAILRACE_SHARING
                 || this == TAILRACE_SPRING
                 || this == TAILRACE_WEBHOOKS
                 || this == TAILRACE_CONTRACTS

@@ -113,6 +113,12 @@ public final class ContenderProcess implements Callable<Integer> {
                         .withRouter()
                         .withExecutor(noise)
                         .withUpkeep();
+            case TAILRACE_SHARING ->
+                new TailracePipeline(servers, database, settings)
+                        .withSharingHandlers()
+                        .withEngine()
+                        .withRouter()
+                        .withUpkeep();
             case TAILRACE_SPRING -> new TailraceService(servers, database, settings);
             case TAILRACE_WEBHOOKS ->
                 new TailracePipeline(servers, database, settings)

@@ -4,9 +4,10 @@ import com.github.kagkarlsson.scheduler.Scheduler;
 import com.github.kagkarlsson.scheduler.SchedulerName;
 import com.github.kagkarlsson.scheduler.logging.LogLevel;
 import com.github.kagkarlsson.scheduler.serializer.Serializer;
-import com.github.kagkarlsson.scheduler.task.FailureHandler;
+import com.github.kagkarlsson.scheduler.task.ExecutionContext;
 import com.github.kagkarlsson.scheduler.task.Task;
 import com.github.kagkarlsson.scheduler.task.TaskInstance;
+import com.github.kagkarlsson.scheduler.task.VoidExecutionHandler;
 import com.github.kagkarlsson.scheduler.task.helper.OneTimeTask;
 import com.github.kagkarlsson.scheduler.task.helper.Tasks;
 import com.zaxxer.hikari.HikariConfig;
@@ -18,7 +19,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.Consumer;
 
 /**
  * Runs commands as one-time tasks of db-scheduler, with the lock-and-fetch polling that its guide recommends for
@@ -40,10 +40,10 @@ final class DbSchedulerPipeline implements ContenderPipeline {
         connections.setMaximumPoolSize(settings.threads() + 4);
         this.pool = new HikariDataSource(connections);
         List<Task<?>> tasks = new ArrayList<>();
-        tasks.add(task(CommandWork.NAME, instance -> run(instance, noise)));
+        tasks.add(task(CommandWork.NAME, (instance, context) -> run(instance, context, noise)));
         noise.ifPresent(noisy -> {
-            tasks.add(task(Noise.HANGING, _ -> noisy.hang()));
-            tasks.add(task(Noise.WEBHOOK, instance -> noisy.post(instance.getData())));
+            tasks.add(task(Noise.HANGING, (_, _) -> noisy.hang()));
+            tasks.add(task(Noise.WEBHOOK, (instance, _) -> noisy.post(instance.getData())));
         });
         this.scheduler = Scheduler.create(pool, tasks)
                 .schedulerName(new SchedulerName.Fixed("bench"))
@@ -72,19 +72,20 @@ final class DbSchedulerPipeline implements ContenderPipeline {
         }
     }
 
-    private static OneTimeTask<byte[]> task(String name, Consumer<TaskInstance<byte[]>> body) {
+    private static OneTimeTask<byte[]> task(String name, VoidExecutionHandler<byte[]> body) {
         return Tasks.oneTime(name, byte[].class)
-                .onFailure(new FailureHandler.OnFailureRetryLater<>(RETRY_DELAY))
-                .execute((instance, _) -> body.accept(instance));
+                .onFailure(FlakyRows.retries(RETRY_DELAY))
+                .execute(body);
     }
 
-    private void run(TaskInstance<byte[]> instance, Optional<Noise> noise) {
+    private void run(TaskInstance<byte[]> instance, ExecutionContext context, Optional<Noise> noise) {
         // The instance is named key/number.
         String key = instance.getId().substring(0, instance.getId().lastIndexOf('/'));
         if (key.startsWith(Noise.FAILING_KEY)) {
             throw new IllegalStateException("the tenant's receiver is unavailable");
         }
         noise.ifPresent(noisy -> noisy.delayIfSlow(key));
+        FlakyRows.failIfDue(key, RowNumber.find(instance.getData()), context.getExecution().consecutiveFailures + 1);
         try (Connection connection = pool.getConnection()) {
             CommandWork.run(connection, instance.getData(), key);
         } catch (SQLException e) {

@@ -11,14 +11,18 @@ import io.tailrace.engine.EngineMetrics;
 import io.tailrace.executor.CommandExecutor;
 import io.tailrace.executor.handler.CommandContext;
 import io.tailrace.executor.handler.CommandHandler;
+import io.tailrace.executor.handler.EventContext;
+import io.tailrace.executor.handler.EventHandler;
 import io.tailrace.executor.handler.Handlers;
 import io.tailrace.executor.handler.Result;
+import io.tailrace.executor.handler.RowContext;
 import io.tailrace.localservers.Directories;
 import io.tailrace.localservers.harness.ConfigTree;
 import io.tailrace.operations.upkeep.Upkeep;
 import io.tailrace.router.OutboxRouter;
 import java.net.URI;
 import java.nio.file.Path;
+import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Clock;
 import java.util.ArrayList;
@@ -127,6 +131,17 @@ public final class TailracePipeline implements ContenderPipeline {
         return withExecutor(handlers.build());
     }
 
+    /** Adds an executor with a subscription too. Call it before the other parts are added, because it changes the settings. */
+    TailracePipeline withSharingHandlers() {
+        FlakyRows.SETTINGS.forEach(file::set);
+        file.set("subscriptions." + FlakyRows.SUBSCRIPTION + ".events", List.of("sales.order-placed"));
+        return withExecutor(Handlers.builder()
+                .add(new ReminderHandler(false, Optional.empty()))
+                .add(new ReminderHandler(true, Optional.empty()))
+                .add(new InvoiceHandler(FlakyRows.SUBSCRIPTION, true))
+                .build());
+    }
+
     public TailracePipeline withExecutor(Handlers handlers) {
         SimpleMeterRegistry registry = newRegistry();
         parts.add(new CommandExecutor(config(), handlers, registry, Clock.systemUTC()));
@@ -210,14 +225,27 @@ public final class TailracePipeline implements ContenderPipeline {
 
         @Override
         public Result handle(CommandContext command) throws SQLException {
-            byte[] payload = command.payload().orElseThrow().array();
             String key = command.orderingKey().orElse("");
             if (key.startsWith(Noise.FAILING_KEY)) {
                 return Result.unavailable("the tenant's receiver", Noise.RETRY_AFTER);
             }
             noise.ifPresent(noisy -> noisy.delayIfSlow(key));
-            CommandWork.run(command.connection(), payload, key);
-            return Result.success();
+            return run(command, command.connection());
         }
+    }
+
+    private record InvoiceHandler(String subscription, boolean sharesTransaction) implements EventHandler {
+        @Override
+        public Result handle(EventContext event) throws SQLException {
+            return run(event, event.connection());
+        }
+    }
+
+    private static Result run(RowContext row, Connection connection) throws SQLException {
+        byte[] payload = row.payload().orElseThrow().array();
+        String key = row.orderingKey().orElse("");
+        FlakyRows.failIfDue(key, RowNumber.find(payload), row.attempt());
+        CommandWork.run(connection, payload, key);
+        return Result.success();
     }
 }

@@ -2,12 +2,11 @@ package io.tailrace.benchmarks.growth;
 
 import io.tailrace.benchmarks.contender.ResourceUsage;
 import io.tailrace.benchmarks.harness.RowSql;
-import io.tailrace.localservers.harness.SqlRunner;
+import io.tailrace.contract.name.Topics;
 import io.tailrace.localservers.harness.Wait;
-import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
-import java.util.List;
+import java.util.concurrent.CompletableFuture;
 
 /** The workloads of the growth benchmark in which rows compete with other work of the same process. */
 final class BusyCases {
@@ -17,36 +16,12 @@ final class BusyCases {
     /** The router must have stored a burst before it is due. */
     private static final int STORING_MICROS_PER_COMMAND = 100;
 
-    /** Single rows would slip between the router's steps, so each kind has 50 a second for ten seconds. */
-    private static final int PROBE_ROUNDS = 50;
-
-    private static final int PROBES_PER_ROUND = 10;
-    private static final long ROUND_MILLIS = 200;
-
     private static final Duration ONE_KEY_TIME = Duration.ofSeconds(20);
-
-    /** A kind of row that is inserted during a burst. The key is an SQL literal, or NULL. */
-    private record Probe(String line, String into, String name, String key) {
-
-        void insert(Connection connection) throws SQLException {
-            SqlRunner.execute(connection, """
-                    WITH probe AS (INSERT INTO probe (key, line) SELECT %s, '%s' FROM generate_series(1, %s) RETURNING *)
-                    INSERT INTO tailrace.%s, ordering_key, tenant_id, payload)
-                    SELECT '%s', key || n, 'small', (%s)::json FROM probe""".formatted(key, line, PROBES_PER_ROUND, into, name, RowSql.PAYLOAD));
-        }
-    }
 
     private BusyCases() {}
 
     /** One tenant's commands, each with its own key, fall due at one time. Another tenant inserts rows meanwhile. */
     static void dueBurst(GrowthTrial trial, int commands) throws Exception {
-        List<Probe> probes = List.of(
-                new Probe("wait of an event", Installation.EVENTS, "sales.happened-0", "'event-'"),
-                new Probe("wait of a command without a key", Installation.COMMANDS, "job-0", "NULL"),
-                new Probe("wait of a command with a key", Installation.COMMANDS, "job-0", "'command-'"));
-        trial.sql.execute("""
-                CREATE TABLE probe (n int GENERATED ALWAYS AS IDENTITY (START 1000000000), key text, line text,
-                    micros bigint DEFAULT extract(epoch FROM clock_timestamp()) * 1e6)""");
         try (Installation service = new Installation(trial, new Shape(trial, 0).subscriptions(1))) {
             service.start();
             service.runTraffic("warm-", commands / 20);
@@ -59,29 +34,41 @@ final class BusyCases {
             long ran = service.pipeline.delivered();
             Wait.millis((due - ResourceUsage.nowMicros()) / 1000 - 200);
             trial.put("commands that were stored late", commands - service.pipeline.meter(GrowthItem.SCHEDULED));
-            try (Connection connection = trial.sql.connect()) {
-                for (int round = 1; round <= PROBE_ROUNDS; round++) {
-                    Wait.millis((due - ResourceUsage.nowMicros()) / 1000 + ROUND_MILLIS * round);
-                    for (Probe probe : probes) {
-                        probe.insert(connection);
-                    }
-                }
-            }
-            long expected = ran + commands + (long) PROBE_ROUNDS * PROBES_PER_ROUND * probes.size();
-            boolean hasEnded = service.awaitPatiently(() -> service.pipeline.delivered() >= expected);
-            for (Probe probe : probes) {
-                trial.put(
-                        probe.line,
-                        Double.parseDouble(
-                                trial.sql.texts("""
-                        SELECT max(coalesce((began_micros - micros) / 1e3::float8, 'Infinity'))
-                        FROM probe LEFT JOIN effect ON number = n WHERE line = '%s'""".formatted(probe.line)).getFirst()));
-            }
-            long last = trial.sql.number("SELECT max(began_micros) FROM effect");
-            trial.put("the whole burst", hasEnded ? (last - due) / 1e3 : Double.POSITIVE_INFINITY);
-            long effects = trial.sql.number("SELECT count(*) FROM effect WHERE key LIKE 'due-%'");
-            trial.put("the burst's rate", RATE, effects * 1e6 / (last - due));
+            Probes.insertFrom(trial, due);
+            reportBurst(trial, service, due, ran + commands, "due-");
         }
+    }
+
+    /** Each key has a dead letter with so many commands behind it. All letters are replayed, and another tenant inserts rows. */
+    static void replay(GrowthTrial trial, int keys, int rowsBehind) throws Exception {
+        int commands = keys * (1 + rowsBehind);
+        try (Installation service = new Installation(trial, new Shape(trial, 0).subscriptions(1))) {
+            service.start();
+            service.runTraffic("warm-", 5_000 / trial.process.divisor());
+            trial.measure("stop the keys", () -> {
+                service.insert(
+                        Installation.COMMANDS, "'job-0'", "'" + Installation.BAD_KEY + "' || n % " + keys, commands);
+                trial.await(service.pipeline, "tailrace.router.waiting.rows", commands);
+            });
+            service.mendHandlers();
+            long ran = service.pipeline.delivered();
+            long start = ResourceUsage.nowMicros();
+            CompletableFuture<?> replay = CompletableFuture.runAsync(() -> trial.replayAll(Topics.COMMANDS));
+            Probes.insertFrom(trial, start);
+            replay.join();
+            reportBurst(trial, service, start, ran + commands, Installation.BAD_KEY);
+        }
+    }
+
+    private static void reportBurst(
+            GrowthTrial trial, Installation service, long startMicros, long rows, String keyPrefix)
+            throws SQLException {
+        boolean hasEnded = service.awaitPatiently(() -> service.pipeline.delivered() >= rows + Probes.ROWS);
+        Probes.report(trial);
+        long micros = trial.sql.number("SELECT max(began_micros) FROM effect") - startMicros;
+        trial.put("the whole burst", hasEnded ? micros / 1e3 : Double.POSITIVE_INFINITY);
+        long effects = trial.sql.number("SELECT count(*) FROM effect WHERE key LIKE '" + keyPrefix + "%'");
+        trial.put("the burst's rate", RATE, effects * 1e6 / micros);
     }
 
     /** The rate leaves out the first fifth of the commands that run in the time. */

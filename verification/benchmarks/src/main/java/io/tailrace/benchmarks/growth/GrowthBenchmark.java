@@ -73,6 +73,7 @@ public final class GrowthBenchmark implements Callable<Integer> {
                 ContenderJvm jvm = new ContenderJvm(
                         "the measured JVM",
                         List.of(
+                                "-Xms" + heap,
                                 "-Xmx" + heap,
                                 "-XX:+ExitOnOutOfMemoryError",
                                 // The time of a compiler thread that exits could not be subtracted.

@@ -198,6 +198,41 @@ enum GrowthItem {
         }
     },
 
+    REPLAY("stopped keys with ten commands behind each", 5_000, 50_000) {
+        @Override
+        void measure(GrowthTrial trial, int size) throws Exception {
+            BusyCases.replay(trial, size, 10);
+        }
+    },
+
+    LONG_KEY("commands behind one dead letter", 20_000, 200_000) {
+        @Override
+        void measure(GrowthTrial trial, int size) throws Exception {
+            BusyCases.replay(trial, 1, size);
+        }
+    },
+
+    SET_ASIDE("events without a handler", 5_000, 50_000) {
+        @Override
+        void measure(GrowthTrial trial, int size) throws Exception {
+            HandlerCases.setAside(trial, size);
+        }
+    },
+
+    ANSWERS("external calls that each publish an event", 5_000, 50_000) {
+        @Override
+        void measure(GrowthTrial trial, int size) throws Exception {
+            HandlerCases.answers(trial, size);
+        }
+    },
+
+    SLOW_CALLS("external calls of 500 ms on 256 workers", 2_500, 25_000) {
+        @Override
+        void measure(GrowthTrial trial, int size) throws Exception {
+            HandlerCases.slowCalls(trial, size);
+        }
+    },
+
     ONE_KEY("idle subscriptions", 0, 20) {
         @Override
         void measure(GrowthTrial trial, int size) throws Exception {

@@ -14,6 +14,9 @@ import io.tailrace.contract.config.TailraceConfig;
 import io.tailrace.localservers.harness.ConfigTree;
 import io.tailrace.localservers.harness.SqlRunner;
 import io.tailrace.localservers.harness.Wait;
+import io.tailrace.operations.deadletter.DeadLetterFilter;
+import io.tailrace.operations.replay.DeadLetterAdmin;
+import io.tailrace.operations.replay.Replay.OperatorRequest;
 import java.io.PrintWriter;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
@@ -88,6 +91,11 @@ final class GrowthTrial {
         return new TailracePipeline(process.servers(), database, settings)
                 .withEngine()
                 .withRouter();
+    }
+
+    void replayAll(String channel) {
+        new DeadLetterAdmin(config())
+                .replay(channel, DeadLetterFilter.ALL, new OperatorRequest("growth", "benchmark", false));
     }
 
     /** Measures a pipeline from its start until a meter reaches the count. */

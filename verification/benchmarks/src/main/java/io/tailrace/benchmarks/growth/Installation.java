@@ -34,8 +34,8 @@ final class Installation implements AutoCloseable {
     static final String EVENTS = "outbox (event_name";
     static final String COMMANDS = "internal_command (command_name";
 
-    /** The handlers reject the rows whose key begins with this. */
-    private static final String BAD_KEY = "bad-";
+    /** The handlers reject the rows whose key begins with this, until they are mended. */
+    static final String BAD_KEY = "bad-";
 
     /** Spreads rows over six days that end two hours ago, so that none expires and {@code verify} leaves them alone. */
     private static final String OLD_ROWS = """
@@ -49,6 +49,7 @@ final class Installation implements AutoCloseable {
     final Map<String, Object> settings = new HashMap<>();
     final TailracePipeline pipeline;
     private final GrowthTrial trial;
+    private volatile boolean isMended;
     private final long firstMicros = (System.currentTimeMillis() - 146 * 3_600_000L) * 1000;
 
     Installation(GrowthTrial trial, Shape shape) throws Exception {
@@ -61,12 +62,14 @@ final class Installation implements AutoCloseable {
         }
         settings.put("topics.partitions", shape.partitions);
         Handlers.Builder handlers = Handlers.builder()
-                .add(new Jobs(IntStream.range(0, shape.names)
-                        .mapToObj(n -> "job-" + n)
-                        .collect(Collectors.toSet())));
+                .add(new Jobs(
+                        this,
+                        IntStream.range(0, shape.names)
+                                .mapToObj(n -> "job-" + n)
+                                .collect(Collectors.toSet())));
         for (int n = 0; n < shape.subscriptions; n++) {
             settings.put("subscriptions.team-" + n + ".events", List.of("sales.*", "billing.*"));
-            handlers.add(new Subscriber("team-" + n));
+            handlers.add(new Subscriber(this, "team-" + n));
         }
         pipeline = trial.pipeline(settings).withExecutor(handlers.build());
     }
@@ -186,28 +189,32 @@ final class Installation implements AutoCloseable {
         pipeline.close();
     }
 
-    private static Result handle(Connection connection, byte[] payload, String key) throws SQLException {
-        if (key.startsWith(BAD_KEY)) {
+    void mendHandlers() {
+        isMended = true;
+    }
+
+    private Result handle(Connection connection, byte[] payload, String key) throws SQLException {
+        if (!isMended && key.startsWith(BAD_KEY)) {
             return Result.rejected("the order is unknown");
         }
         CommandWork.run(connection, payload, key);
         return Result.success();
     }
 
-    private record Jobs(Set<String> names) implements CommandHandler {
+    private record Jobs(Installation service, Set<String> names) implements CommandHandler {
         @Override
         public Result handle(CommandContext row) throws SQLException {
-            return Installation.handle(
+            return service.handle(
                     row.connection(),
                     row.payload().orElseThrow().array(),
                     row.orderingKey().orElse(""));
         }
     }
 
-    private record Subscriber(String subscription) implements EventHandler {
+    private record Subscriber(Installation service, String subscription) implements EventHandler {
         @Override
         public Result handle(EventContext row) throws SQLException {
-            return Installation.handle(
+            return service.handle(
                     row.connection(),
                     row.payload().orElseThrow().array(),
                     row.orderingKey().orElse(""));

@@ -110,9 +110,9 @@ public final class BenchmarkEnvironment implements AutoCloseable {
 
     private List<String> command(Contender contender, BenchmarkPostgres postgres, String kafka, int brokers)
             throws IOException {
-        // The time of a compiler thread that exits could not be counted. Otherwise the JVM is as a user's.
-        List<String> command =
-                new ArrayList<>(List.of("-Xmx" + options.heap(), "-XX:-UseDynamicNumberOfCompilerThreads"));
+        // The time of a compiler thread that exits could not be counted. Otherwise the JVM is as that of `run`.
+        List<String> command = new ArrayList<>(
+                List.of("-Xms" + options.heap(), "-Xmx" + options.heap(), "-XX:-UseDynamicNumberOfCompilerThreads"));
         command.addAll(options.java());
         if (options.recordings().isPresent()) {
             Path directory = Files.createDirectories(options.recordings().get()).toAbsolutePath();

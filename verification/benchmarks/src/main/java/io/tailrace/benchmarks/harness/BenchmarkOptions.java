@@ -25,7 +25,7 @@ public final class BenchmarkOptions {
         JSON
     }
 
-    @Option(names = "--heap", defaultValue = "512m", description = "Heap of each contender's JVM, as in -Xmx.")
+    @Option(names = "--heap", defaultValue = "512m", description = "Heap of each contender's JVM, as in -Xms and -Xmx.")
     private String heap = "";
 
     @Option(

@@ -61,13 +61,15 @@ final class CommandSql {
                 written_at   timestamptz NOT NULL DEFAULT clock_timestamp()
             )""";
 
+    private static final String COLUMNS = "tenant_id, user_id, ordering_key, payload";
+
     private CommandSql() {}
 
-    /** SQL expressions over {@code n} for a command's name, tenant and key. */
-    record CommandMix(String name, String tenant, String key) {
+    /** SQL expressions over {@code n} for a command's columns. */
+    record CommandMix(String name, String tenant, String user, String key, String payload) {
 
         CommandMix(String key) {
-            this("'" + CommandWork.NAME + "'", "NULL", key);
+            this("'" + CommandWork.NAME + "'", "NULL", "NULL", key, RowSql.PAYLOAD);
         }
 
         /** Commands that are spread over this many keys. */
@@ -76,24 +78,35 @@ final class CommandSql {
         }
 
         CommandMix named(String text) {
-            return new CommandMix("'" + text + "'", tenant, key);
+            return new CommandMix("'" + text + "'", tenant, user, key, payload);
         }
 
-        /** Only Tailrace stores the tenant. */
         CommandMix ofTenant(String text) {
-            return new CommandMix(name, "'" + text + "'", key);
+            return new CommandMix(name, "'" + text + "'", user, key, payload);
+        }
+
+        /** The values for {@link #COLUMNS}. */
+        private String values() {
+            return "%s, %s, %s, (%s)::json".formatted(tenant, user, key, payload);
         }
     }
 
     /** Returns an INSERT of one immediately due command for each {@code n} in {@code numbers}. */
     static String write(Contender contender, String numbers, CommandMix mix) {
         if (contender.isTailrace()) {
-            return "INSERT INTO %s (command_name, tenant_id, ordering_key, payload) SELECT %s, %s, %s, (%s)::json FROM %s"
-                    .formatted(COMMANDS, mix.name(), mix.tenant(), mix.key(), RowSql.PAYLOAD, numbers);
+            return "INSERT INTO %s (command_name, %s) SELECT %s, %s FROM %s"
+                    .formatted(COMMANDS, COLUMNS, mix.name(), mix.values(), numbers);
         }
+        // It has no columns for the tenant and the user, so they are part of the instance's name.
         return "INSERT INTO scheduled_tasks (task_name, task_instance, task_data, execution_time, picked, version)"
-                + " SELECT %s, %s || '/' || n, convert_to(%s, 'UTF8'), clock_timestamp(), false, 1 FROM %s"
-                        .formatted(mix.name(), mix.key(), RowSql.PAYLOAD, numbers);
+                + " SELECT %s, concat(%s, '/', %s, %s, n), convert_to(%s, 'UTF8'), clock_timestamp(), false, 1 FROM %s"
+                        .formatted(
+                                mix.name(),
+                                mix.key(),
+                                mix.tenant() + " || ':'",
+                                mix.user() + " || ':'",
+                                mix.payload(),
+                                numbers);
     }
 
     /** Returns a server-side loop that inserts commands {@code from} to {@code to} - 1. */
@@ -102,9 +115,9 @@ final class CommandSql {
     }
 
     /** As {@link #fill}, for events that have the same columns as those commands. */
-    static String fillEvents(int from, int to, int perTransaction, String key) {
-        String insert = "INSERT INTO %s (event_name, ordering_key, payload) SELECT %s, %s, (%s)::json FROM %s"
-                .formatted(RowSql.outboxTable(), RowSql.NAME, key, RowSql.PAYLOAD, numbers(to, perTransaction));
+    static String fillEvents(int from, int to, int perTransaction, CommandMix mix) {
+        String insert = "INSERT INTO %s (event_name, %s) SELECT %s, %s FROM %s"
+                .formatted(RowSql.outboxTable(), COLUMNS, RowSql.NAME, mix.values(), numbers(to, perTransaction));
         return RowSql.inTransactions(from, to, perTransaction, insert);
     }
 

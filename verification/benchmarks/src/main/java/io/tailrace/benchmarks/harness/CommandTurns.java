@@ -7,13 +7,13 @@ import io.tailrace.benchmarks.harness.CommandSql.CommandMix;
 import io.tailrace.localservers.harness.SqlRunner;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.EnumMap;
 import java.util.Map;
 
 /** The turns in which one contender runs handlers, each of which inserts a row. Not thread-safe. */
 public final class CommandTurns {
 
-    private static final int KEYS = 1_000;
     private static final int PER_TRANSACTION = 100;
     private static final int MIN_BURST = 1_000;
 
@@ -30,6 +30,7 @@ public final class CommandTurns {
     private final BenchmarkEnvironment environment;
     private final RunningContender running;
     private final EffectTable effects;
+    private RowShape shape = RowShape.PLAIN;
     private final Map<Work, Double> rates = new EnumMap<>(Work.class);
     private final Map<Work, Integer> turns = new EnumMap<>(Work.class);
 
@@ -48,6 +49,28 @@ public final class CommandTurns {
         }
         burst(Work.COMMAND, PER_TRANSACTION);
         clearEffects();
+    }
+
+    /** Gives the later bursts this shape. The first of each work is short, and tells how large the next must be. */
+    public void use(RowShape next) {
+        shape = next;
+        rates.clear();
+    }
+
+    /** As {@link #rate(Work)}, while the server waits before each flush of its WAL, as if its storage were remote. */
+    public Turn rateWithSlowCommits(Work work, Duration flush) throws SQLException {
+        setCommitDelay(flush);
+        try {
+            return rate(work);
+        } finally {
+            setCommitDelay(Duration.ZERO);
+        }
+    }
+
+    private void setCommitDelay(Duration delay) throws SQLException {
+        execute("ALTER SYSTEM SET commit_siblings = 0");
+        execute("ALTER SYSTEM SET commit_delay = " + delay.toNanos() / 1_000);
+        execute("SELECT pg_reload_conf()");
     }
 
     /** Times one burst, from its first insert to its last effect. */
@@ -109,12 +132,12 @@ public final class CommandTurns {
     }
 
     private void burst(Work work, int rows) throws SQLException {
-        CommandMix mix = CommandMix.ofKeys(KEYS);
+        CommandMix mix = shape.mix();
         switch (work) {
             case COMMAND -> insert(rows, PER_TRANSACTION, mix);
             case SHARED_COMMAND -> insert(rows, PER_TRANSACTION, mix.named(CommandWork.SHARED_NAME));
             case SHARED_EVENT -> {
-                execute(CommandSql.fillEvents(written, written + rows, PER_TRANSACTION, mix.key()));
+                execute(CommandSql.fillEvents(written, written + rows, PER_TRANSACTION, mix));
                 written += rows;
             }
         }

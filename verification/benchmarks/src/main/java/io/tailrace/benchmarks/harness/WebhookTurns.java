@@ -106,7 +106,7 @@ public final class WebhookTurns {
             case COMMANDS ->
                 execute(CommandSql.fill(
                         contender.contender, from, to, PER_TRANSACTION, MIX.named(CommandWork.WEBHOOK_NAME)));
-            case SUBSCRIPTION -> execute(CommandSql.fillEvents(from, to, PER_TRANSACTION, MIX.key()));
+            case SUBSCRIPTION -> execute(CommandSql.fillEvents(from, to, PER_TRANSACTION, MIX));
         }
         contender.await(rows, () -> {
             failures.requireHealthy();

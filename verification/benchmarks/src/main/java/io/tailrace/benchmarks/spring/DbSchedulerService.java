@@ -7,8 +7,10 @@ import com.github.kagkarlsson.scheduler.task.Task;
 import com.github.kagkarlsson.scheduler.task.helper.Tasks;
 import io.tailrace.benchmarks.contender.BenchmarkDatabase;
 import io.tailrace.benchmarks.contender.ContenderPipeline;
+import io.tailrace.benchmarks.contender.FlakyRows;
 import io.tailrace.benchmarks.contender.PollerSettings;
 import io.tailrace.benchmarks.contender.ServerAddresses;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import org.springframework.context.annotation.Bean;
@@ -64,11 +66,16 @@ public final class DbSchedulerService implements ContenderPipeline {
 
         @Bean
         Task<Order> sendReminder(Effects effects) {
-            return Tasks.oneTime("send-reminder", Order.class).execute((instance, _) -> {
-                // The instance is named key/number.
-                String id = instance.getId();
-                effects.write(instance.getData(), id.substring(0, id.lastIndexOf('/')));
-            });
+            return Tasks.oneTime("send-reminder", Order.class)
+                    .onFailure(FlakyRows.retries(Duration.ofMinutes(5)))
+                    .execute((instance, context) -> {
+                        // The instance is named key/number.
+                        String id = instance.getId();
+                        effects.write(
+                                instance.getData(),
+                                id.substring(0, id.lastIndexOf('/')),
+                                context.getExecution().consecutiveFailures + 1);
+                    });
         }
 
         @Bean

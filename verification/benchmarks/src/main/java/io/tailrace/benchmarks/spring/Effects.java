@@ -1,5 +1,6 @@
 package io.tailrace.benchmarks.spring;
 
+import io.tailrace.benchmarks.contender.FlakyRows;
 import io.tailrace.benchmarks.contender.ResourceUsage;
 import jakarta.persistence.EntityManager;
 import org.springframework.transaction.annotation.Transactional;
@@ -15,7 +16,8 @@ class Effects {
 
     /** Joins the transaction of Tailrace's row. Under db-scheduler, which has none, it begins one. */
     @Transactional
-    void write(Order order, String key) {
+    void write(Order order, String key, int attempt) {
+        FlakyRows.failIfDue(key, order.rowNumber(), attempt);
         entities.persist(new Effect(order.rowNumber(), key, ResourceUsage.nowMicros()));
     }
 }

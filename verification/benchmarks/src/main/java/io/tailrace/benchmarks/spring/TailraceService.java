@@ -2,6 +2,7 @@ package io.tailrace.benchmarks.spring;
 
 import io.tailrace.benchmarks.contender.BenchmarkDatabase;
 import io.tailrace.benchmarks.contender.ContenderPipeline;
+import io.tailrace.benchmarks.contender.FlakyRows;
 import io.tailrace.benchmarks.contender.ServerAddresses;
 import io.tailrace.executor.handler.CommandContext;
 import io.tailrace.executor.handler.EventContext;
@@ -33,6 +34,7 @@ public final class TailraceService implements ContenderPipeline {
                 "tailrace.topics.min-insync-replicas", "1",
                 "tailrace.router.instance-id", "bench",
                 "tailrace.router.state-directory", stores.toString()));
+        FlakyRows.SETTINGS.forEach((key, value) -> properties.put("tailrace." + key, value));
         settings.forEach((key, value) -> properties.put(key.startsWith("spring.") ? key : "tailrace." + key, value));
         application = new BootApplication(Reminders.class, servers.jdbcUrl(database), properties);
     }
@@ -69,17 +71,17 @@ public final class TailraceService implements ContenderPipeline {
 
         @OnCommand(name = "send-reminder")
         void remind(Order order, CommandContext command) {
-            effects.write(order, command.orderingKey().orElse(""));
+            effects.write(order, command.orderingKey().orElse(""), command.attempt());
         }
 
         @OnCommand(name = "send-reminder-shared", sharesTransaction = true)
         void remindInSharedTransaction(Order order, CommandContext command) {
-            effects.write(order, command.orderingKey().orElse(""));
+            effects.write(order, command.orderingKey().orElse(""), command.attempt());
         }
 
-        @OnEvent(subscription = "invoicing", events = "sales.order-placed", sharesTransaction = true)
+        @OnEvent(subscription = FlakyRows.SUBSCRIPTION, events = "sales.order-placed", sharesTransaction = true)
         void invoice(Order order, EventContext event) {
-            effects.write(order, event.orderingKey().orElse(""));
+            effects.write(order, event.orderingKey().orElse(""), event.attempt());
         }
     }
 }

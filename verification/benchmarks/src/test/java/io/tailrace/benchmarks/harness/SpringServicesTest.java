@@ -40,7 +40,7 @@ class SpringServicesTest {
             sql.execute(
                     CommandSql.fill(Contender.TAILRACE_SPRING, 0, ROWS, ROWS, MIX),
                     CommandSql.fill(Contender.TAILRACE_SPRING, ROWS, 2 * ROWS, ROWS, MIX.named("send-reminder-shared")),
-                    CommandSql.fillEvents(2 * ROWS, 3 * ROWS, ROWS, MIX.key()),
+                    CommandSql.fillEvents(2 * ROWS, 3 * ROWS, ROWS, MIX),
                     CommandSql.fill(Contender.DB_SCHEDULER_SPRING, 3 * ROWS, 4 * ROWS, ROWS, MIX));
 
             run(new TailraceService(servers, DATABASE, Map.of()), sql, 3 * ROWS);
