@@ -1,4 +1,5 @@
 package io.tailrace.executor;
+import java.util.concurrent.atomic.AtomicInteger;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -65,6 +66,54 @@ class SharedTransactionTest {
             assertEffects(fixture, "b", failing.subList(0, 1));
             assertThat(fixture.count("SELECT sum(attempts) FROM tailrace.internal_command"))
                     .isEqualTo(1);
+        }
+    }
+
+    @Test
+    void rowsBeforeAFailureShareOneMoreTransaction(Stack stack) throws Exception {
+        try (ExecutorFixture fixture = blockedExecutor(stack, Handlers.builder())) {
+            List<UUID> ids = send(fixture, "a", 10);
+            scripts.put(ids.get(8), _ -> Result.failure("declined"));
+
+            drain(fixture, 10);
+
+            assertEffects(fixture, "a", ids.subList(0, 8));
+            assertThat(fixture.count(TRANSACTIONS)).isOne();
+        }
+    }
+
+    @Test
+    void rowThatFailsOnlyWhenItIsRepeatedLetsTheOthersRunAlone(Stack stack) throws Exception {
+        try (ExecutorFixture fixture = blockedExecutor(stack, Handlers.builder())) {
+            List<UUID> ids = send(fixture, "a", 6);
+            AtomicInteger runs = new AtomicInteger();
+            scripts.put(ids.get(2), _ -> runs.incrementAndGet() == 2 ? Result.failure("declined") : Result.success());
+            scripts.put(ids.get(5), _ -> Result.failure("declined"));
+
+            drain(fixture, 6);
+
+            assertEffects(fixture, "a", ids.subList(0, 5));
+            assertThat(runs).hasValue(3);
+            assertThat(fixture.count("SELECT sum(attempts) FROM tailrace.internal_command")).isOne();
+        }
+    }
+
+    /** Their records state no size, so only the claim can keep its bound. */
+    @Test
+    void largeCommandsShareOnlyWithinTheBoundOfAClaim(Stack stack) throws Exception {
+        try (ExecutorFixture fixture = blockedExecutor(stack, Handlers.builder())) {
+            List<UUID> fitting = send(fixture, "a", 5);
+            List<UUID> tooLarge = send(fixture, "b", 5);
+            stack.execute("""
+                    UPDATE tailrace.internal_command
+                       SET payload = to_json(repeat('x', CASE ordering_key WHEN 'a' THEN 20000 ELSE 500000 END))
+                     WHERE ordering_key IS NOT NULL""");
+
+            drain(fixture, 10);
+
+            assertEffects(fixture, "a", fitting);
+            assertEffects(fixture, "b", tooLarge);
+            assertThat(fixture.count(TRANSACTIONS)).isEqualTo(1 + tooLarge.size());
         }
     }
 

@@ -78,6 +78,11 @@ public final class CommandTable extends RowTable {
     }
 
     @Override
+    public int maxSharedBytes() {
+        return SharedCommands.MAX_BYTES;
+    }
+
+    @Override
     Claim callClaimFunction(RoundTrip trip, Connection connection, ClaimRequest request) throws SQLException {
         return trip.add(
                         request.rejected() ? claimRejectedSql : claimSql,

@@ -144,6 +144,9 @@ public abstract sealed class RowTable permits CommandTable, InboxTable {
     /** PostgreSQL reserves 64 locks for a transaction by default. */
     public abstract int maxSharedRows();
 
+    /** The payloads that a shared claim may hold. */
+    public abstract int maxSharedBytes();
+
     /** Stamps the row as completed. If this returns false the claim is lost, and the caller must roll back. */
     public boolean complete(Connection connection, Claim claim) throws SQLException {
         return Sql.isTrue(connection, completion(connection).alone(), completionParameters(claim));

@@ -11,18 +11,18 @@ import java.util.List;
 /** The statements of a {@link SharedClaim} of commands. It takes no command with a {@code dedup_key}. Immutable. */
 final class SharedCommands implements SharedClaim.Statements {
 
-    /** Larger commands run alone, which bounds the memory of a claim. */
-    private static final int MAX_ROW_BYTES = 16 * 1024;
+    /** Bounds the memory of a claim. A command that exceeds its equal share is left out. */
+    static final int MAX_BYTES = 800 * 1024;
 
     /** The lateral join forces a lookup by id. */
     private static final String LOCK_ROWS = """
-            SELECT locked.n, (SELECT pg_current_xact_id()::text::bigint) AS claim_xid, r.* FROM %6$s, LATERAL (
-                SELECT c.ctid::text AS version, c.max_attempts AS row_max_attempts, %4$s
+            SELECT locked.n, (SELECT pg_current_xact_id()::text::bigint) AS claim_xid, r.* FROM %5$s, LATERAL (
+                SELECT c.ctid::text AS version, c.max_attempts AS row_max_attempts, %3$s
                   FROM %1$s c
-                 WHERE c.id = (?::uuid[])[locked.n] AND %5$s AND c.dedup_key IS NULL
+                 WHERE c.id = (?::uuid[])[locked.n] AND %4$s AND c.dedup_key IS NULL
                    AND coalesce(octet_length(c.payload::text), octet_length(c.payload_binary), 0)
-                       + coalesce(octet_length(c.headers::text), 0) <= %2$s
-                   AND %3$s
+                       + coalesce(octet_length(c.headers::text), 0) <= ?
+                   AND %2$s
                    FOR UPDATE OF c SKIP LOCKED) r""";
 
     /**
@@ -46,7 +46,6 @@ final class SharedCommands implements SharedClaim.Statements {
         this.lock = SharedClaim.lockSql(names.qualified("lock_key"), "true", limitMillis);
         this.lockRows = LOCK_ROWS.formatted(
                 table,
-                MAX_ROW_BYTES,
                 keyIsFree,
                 QuickCommandClaim.CONTENT,
                 QuickCommandClaim.IS_UNSTAMPED_AND_DUE,
@@ -61,7 +60,7 @@ final class SharedCommands implements SharedClaim.Statements {
 
     @Override
     public void addSelection(RoundTrip trip, Connection connection, List<ClaimRequest> requests) throws SQLException {
-        trip.add(lockRows, Sql.array(connection, "uuid", requests, ClaimRequest::id));
+        trip.add(lockRows, Sql.array(connection, "uuid", requests, ClaimRequest::id), MAX_BYTES / Math.max(1, requests.size()));
     }
 
     @Override

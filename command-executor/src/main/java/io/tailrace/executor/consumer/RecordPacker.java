@@ -80,6 +80,7 @@ final class RecordPacker {
                 due.queueKey(),
                 due.isFromLane(),
                 shared == null ? flow : shared,
+ due.userHash(), due.payloadBytes(),
                 heapBytes,
                 Bytes.of(bytes));
     }
@@ -152,8 +153,7 @@ final class RecordPacker {
             long offset,
             Object queueKey,
             boolean isFromLane,
-            Flow flow,
-            long heapBytes,
+            Flow flow, int userHash, int payloadBytes, long heapBytes,
             Bytes bytes)
             implements QueuedRecord {
         @Override

@@ -56,6 +56,16 @@ public record DueRecord(
     }
 
     @Override
+    public int userHash() {
+        return Objects.hash(headers.textOrNull(HeaderName.CE_USERID), headers.textOrNull(HeaderName.CE_USERROLES));
+    }
+
+    @Override
+    public int payloadBytes() {
+        return value == null ? 0 : value.length();
+    }
+
+    @Override
     public DueRecord unpack() {
         return this;
     }

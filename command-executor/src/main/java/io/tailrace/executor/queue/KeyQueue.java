@@ -129,11 +129,14 @@ public final class KeyQueue {
     }
 
     /**
-     * Returns the leading eligible tasks of this queue, then of ready queues that no idle worker could take. The worker has
-     * those queues too until it returns, and may finish their tasks.
+     * Returns the leading eligible tasks of this queue, then of its tenant's ready queues that no idle worker could take. The
+     * worker has those queues too until it returns, and may finish their tasks.
+     *
+     * @param isAlike must be quick, because it is asked about many queues. Those that it refuses are passed over
+     * @param eligible is asked about the tasks that are alike. A queue that it refuses ends the search of its line
      */
-    public List<RowTask> collect(int limit, Predicate<RowTask> eligible) {
-        return owner.collect(this, limit, eligible);
+    public List<RowTask> collect(int limit, Predicate<RowTask> isAlike, Predicate<RowTask> eligible) {
+        return owner.collect(this, limit, isAlike, isAlike.and(eligible));
     }
 
     List<RowTask> leading(int limit, Predicate<RowTask> eligible) {

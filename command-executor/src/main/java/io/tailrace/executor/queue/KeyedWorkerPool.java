@@ -264,12 +264,15 @@ public final class KeyedWorkerPool implements AutoCloseable {
     }
 
     /** See {@link KeyQueue#collect}. */
-    synchronized List<RowTask> collect(KeyQueue own, int limit, Predicate<RowTask> eligible) {
+    synchronized List<RowTask> collect(KeyQueue own, int limit, Predicate<RowTask> isAlike, Predicate<RowTask> eligible) {
         List<RowTask> tasks = new ArrayList<>(own.leading(limit, eligible));
         List<KeyQueue> borrowed = new ArrayList<>();
-        scheduler.lend(
-                tasks.isEmpty() ? 0 : limit - tasks.size(),
-                queue -> tasks.addAll(queue.leading(limit - tasks.size(), eligible)) && borrowed.add(queue));
+        if (!tasks.isEmpty() && tasks.size() < limit) {
+            scheduler.lend(
+                    own.flow(),
+                    queue -> tasks.size() < limit && !isAlike.test(queue.first()),
+                    queue -> tasks.addAll(queue.leading(limit - tasks.size(), eligible)) && borrowed.add(queue));
+        }
         borrowed.forEach(KeyQueue::acquire);
         own.borrowed = borrowed;
         return tasks;

@@ -14,6 +14,12 @@ public interface QueuedRecord {
     /** The flow according to the record's headers. */
     Flow flow();
 
+    /** A hash of the record's user and roles. */
+    int userHash();
+
+    /** The size of the payload in the record that was read. */
+    int payloadBytes();
+
     /** Estimates the heap that this record takes while it waits, with its entries in the queue. */
     long heapBytes();
 

@@ -27,6 +27,11 @@ final class ReadyKeys {
     /** A run that takes longer counts as slow. Other rows wait this long before they get a spare worker. */
     static final Duration SLOW_RUN = Duration.ofMillis(100);
 
+    /** These bound the search for a shared transaction's rows, which holds the lock of all workers. */
+    private static final int MAX_LENDING_NAMES = 50;
+
+    private static final int MAX_PASSED_KEYS = 500;
+
     /** Separates keys that would hold up the others of their flow. */
     enum Kind {
         NORMAL,
@@ -225,20 +230,41 @@ final class ReadyKeys {
         update(line);
     }
 
-    /** Offers the leading keys of the next {@code limit} lines, except suspects, and removes those that the borrower takes. */
-    void lend(int limit, Predicate<KeyQueue> borrower) {
-        List<Line> asked = new ArrayList<>();
-        int left = limit;
-        for (Iterator<Name> name = waiting.iterator(); left > 0 && name.hasNext(); ) {
-            for (Iterator<Line> each = name.next().waiting.iterator(); left > 0 && each.hasNext(); left--) {
-                Line line = each.next();
-                asked.add(line);
-                while (line.id.kind() != Kind.SUSPECT && !line.keys.isEmpty() && borrower.test(line.keys.getFirst())) {
-                    line.keys.removeFirst();
+    /**
+     * Offers the keys of a flow, and then those of its tenant's other names, and removes those that the borrower takes. A key
+     * that it refuses ends the offers of that line. Retries and suspects are not offered.
+     */
+    void lend(Flow own, Predicate<KeyQueue> isPassedOver, Predicate<KeyQueue> borrower) {
+        Set<String> asked = new LinkedHashSet<>(List.of(own.name()));
+        for (Iterator<Name> next = waiting.iterator(); next.hasNext() && asked.size() < MAX_LENDING_NAMES; ) {
+            asked.add(next.next().text);
+        }
+        int passes = MAX_PASSED_KEYS;
+        for (String name : asked) {
+            for (Kind kind : List.of(Kind.NORMAL, Kind.BURST, Kind.SLOW)) {
+                Line line = lines.get(new LineId(new Flow(name, own.tenant()), kind));
+                if (line != null && mayRun(line)) {
+                    passes = lend(line, passes, isPassedOver, borrower);
                 }
             }
         }
-        asked.forEach(this::update);
+    }
+
+    /** Returns how many more keys may be passed over. */
+    private int lend(Line line, int passes, Predicate<KeyQueue> isPassedOver, Predicate<KeyQueue> borrower) {
+        int left = passes;
+        for (Iterator<KeyQueue> keys = line.keys.iterator(); left > 0 && keys.hasNext(); ) {
+            KeyQueue key = keys.next();
+            if (isPassedOver.test(key)) {
+                left--;
+            } else if (borrower.test(key)) {
+                keys.remove();
+            } else {
+                break;
+            }
+        }
+        update(line);
+        return left;
     }
 
     /** Removes the matching keys, and returns them in the order of each line. */
@@ -277,7 +303,7 @@ final class ReadyKeys {
     }
 
     private void update(Line line) {
-        line.name.waiting.setWaiting(line, !line.keys.isEmpty() && !isSuspended(line) && !isHeld(line));
+        line.name.waiting.setWaiting(line, mayRun(line));
         if (line.keys.isEmpty() && line.running() == 0) {
             lines.remove(line.id);
             line.name.lines--;
@@ -286,6 +312,10 @@ final class ReadyKeys {
         if (line.name.lines == 0) {
             names.remove(line.id.flow().name());
         }
+    }
+
+    private boolean mayRun(Line line) {
+        return !line.keys.isEmpty() && !isSuspended(line) && !isHeld(line);
     }
 
     /** Slow keys take little of the processors, and retries and suspects are few. */

@@ -67,6 +67,16 @@ public final class RowTask {
         return queued.isFromLane();
     }
 
+    /** See {@link QueuedRecord#userHash}. Does not unpack the record. */
+    public int userHash() {
+        return queued.userHash();
+    }
+
+    /** See {@link QueuedRecord#payloadBytes}. Does not unpack the record. */
+    public int payloadBytes() {
+        return queued.payloadBytes();
+    }
+
     /** The rows that wait with this one if a limit refuses it. */
     public Scope scope() {
         return new Scope(flow, isFromLane());

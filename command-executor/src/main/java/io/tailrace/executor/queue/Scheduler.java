@@ -129,8 +129,8 @@ final class Scheduler {
     }
 
     /** See {@link ReadyKeys#lend}. Only transactional handlers can share a transaction. */
-    void lend(int limit, Predicate<KeyQueue> borrower) {
-        transactional.lend(limit, borrower);
+    void lend(Flow own, Predicate<KeyQueue> isPassedOver, Predicate<KeyQueue> borrower) {
+        transactional.lend(own, isPassedOver, borrower);
     }
 
     void remove(Predicate<KeyQueue> isRemoved) {

@@ -24,7 +24,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Runs several rows in one transaction. Only success is decided here. Anything else rolls the transaction back without
- * using an attempt, and {@link RowWorker} then runs those rows one by one. That also resolves a commit in doubt.
+ * using an attempt, and {@link RowWorker} then runs the rows that were tried one by one, unless {@link Sharing} repeats them.
+ * That also resolves a commit in doubt.
  *
  * <p>The run interceptors of two rows never nest, so no row inherits another's context. The transaction ends inside those
  * of its last row, and a manager's begins inside those of the first. Single use; not thread-safe.
@@ -58,6 +59,7 @@ final class SharedTransaction {
     private Sharing.@Nullable Group group;
     private @Nullable Row next;
     private long deadlineNanos;
+    private boolean hasHandlerFailed;
 
     private record Row(RowTask task, Claim claim, CommandHandler handler, RunDetails details) {}
 
@@ -87,6 +89,11 @@ final class SharedTransaction {
         } finally {
             end();
         }
+    }
+
+    /** Returns the rows that were rolled back only because the handler of a later row failed. */
+    List<RowTask> beforeFailedHandler() {
+        return hasHandlerFailed ? ran.stream().map(Row::task).toList() : List.of();
     }
 
     private RowDecision begin(Sharing.Group ofRecords) {
@@ -171,6 +178,7 @@ final class SharedTransaction {
         if (refusal != null
                 || !invoker.call(row.handler(), open, row.claim(), timeout, permit::start)
                         .isSuccess()) {
+            hasHandlerFailed = true;
             end();
             return ROLLED_BACK;
         }

@@ -36,7 +36,10 @@ final class Sharing {
     /** Handlers that ask for shared transactions, but cannot have them. */
     private final Set<RowHandler> alone = ConcurrentHashMap.newKeySet();
 
-    /** Halves after a rollback and grows by one after a commit. Guarded by this, as is the end of the cool-down. */
+    /**
+     * Grows by one after a commit, and falls halfway to the number of rows that had succeeded after a rollback. Guarded by this,
+     * as is the end of the cool-down.
+     */
     private int size;
 
     private long coolDownEndNanos = System.nanoTime();
@@ -59,23 +62,49 @@ final class Sharing {
 
     /** Finishes tasks of this and other queues. Returns false if there is nothing to share, and the head must run alone. */
     boolean run(KeyQueue queue, Permit permit) {
-        Optional<Group> group = groupOf(queue.head());
-        List<RowTask> tasks = group.isPresent() && isEligible(queue.head())
-                ? queue.collect(limit(), task -> groupOf(task).equals(group) && isEligible(task))
-                : List.of();
+        RowTask head = queue.head();
+        Optional<Group> group = groupOf(head);
+        if (group.isEmpty() || !isUntried(head) || !isEligible(head)) {
+            return false;
+        }
+        // The other rows may be a quarter larger than the head.
+        int claimBytes = context.channel().table().maxSharedBytes();
+        int rows = Math.clamp(claimBytes / (1 + head.payloadBytes() * 5L / 4), 1, limit());
+        int user = manager == null ? 0 : head.userHash();
+        List<RowTask> tasks = queue.collect(
+                rows,
+                task -> isUntried(task)
+                        && task.payloadBytes() <= claimBytes / rows
+                        && (manager == null || task.userHash() == user),
+                task -> groupOf(task).equals(group) && isEligible(task));
         if (tasks.size() > 1) {
-            resize(new SharedTransaction(context, invoker, this, tasks, permit).run(group.orElseThrow()));
+            run(tasks, group.orElseThrow(), permit);
         }
         return tasks.size() > 1;
     }
 
+    /** The rows that had succeeded before a handler failed share one more transaction, which no other row joins. */
+    private void run(List<RowTask> tasks, Group group, Permit permit) {
+        SharedTransaction transaction = new SharedTransaction(context, invoker, this, tasks, permit);
+        boolean hasCommitted = transaction.run(group);
+        List<RowTask> undone = transaction.beforeFailedHandler();
+        resize(hasCommitted, undone.size());
+        if (undone.size() > 1) {
+            var _ = new SharedTransaction(context, invoker, this, undone, permit).run(group);
+        }
+    }
+
     /** Whether a row is better left to a shared transaction than claimed alone. */
     boolean wants(RowTask task) {
-        return task.mayShareTransaction() && !task.isFromLane() && groupOf(task).isPresent();
+        return isUntried(task) && groupOf(task).isPresent();
+    }
+
+    private static boolean isUntried(RowTask task) {
+        return task.mayShareTransaction() && !task.isFromLane();
     }
 
     private boolean isEligible(RowTask task) {
-        if (!task.mayShareTransaction() || task.isFromLane() || !context.isKnownToRun(task)) {
+        if (!context.isKnownToRun(task)) {
             return false;
         }
         ClaimRequest row = task.record().row();
@@ -131,10 +160,10 @@ final class Sharing {
         return System.nanoTime() - coolDownEndNanos >= 0 ? size : 1;
     }
 
-    private synchronized void resize(boolean succeeded) {
+    private synchronized void resize(boolean succeeded, int rowsBeforeFailure) {
         if (!succeeded && size == 2) {
             coolDownEndNanos = System.nanoTime() + COOL_DOWN.toNanos();
         }
-        size = succeeded ? Math.min(context.channel().table().maxSharedRows(), size + 1) : Math.max(2, size / 2);
+        size = succeeded ? Math.min(context.channel().table().maxSharedRows(), size + 1) : Math.clamp((size + rowsBeforeFailure) / 2, 2, size);
     }
 }

@@ -145,13 +145,33 @@ class SchedulerTest {
         ReadyKeys.Turn turn = Objects.requireNonNull(workers.scheduler.next(0));
         workers.scheduler.hold(Set.of(NOISY), 1);
         List<KeyQueue> lent = new ArrayList<>();
-        workers.scheduler.lend(50, lent::add);
+        workers.scheduler.lend(NOISY, _ -> false, lent::add);
 
         assertThat(lent).isEmpty();
         assertThat(workers.scheduler.startSuccessor(turn, _ -> true, 0)).isNull();
         workers.scheduler.hold(Set.of(), 0);
         assertThat(workers.scheduler.startSuccessor(turn, _ -> true, 0)).isNotNull();
         assertThat(workers.scheduler.running()).isOne();
+    }
+
+    @Test
+    void lendsTheKeysOfATenantAmongManyAndPassesOverUnlikeOnes() {
+        Flow own = new Flow("ship", "own");
+        workers.add(own, 7, 1, 1);
+        for (int tenant = 0; tenant < 200; tenant++) {
+            workers.add(new Flow("ship", "tenant-" + tenant), 2, 1, 1);
+        }
+        workers.add(new Flow("bill", "own"), 2, 1, 1);
+        assertThat(Objects.requireNonNull(workers.scheduler.next(0)).queue().flow()).isEqualTo(own);
+        List<KeyQueue> asked = new ArrayList<>();
+        List<KeyQueue> lent = new ArrayList<>();
+
+        workers.scheduler.lend(own, key -> asked.add(key) && asked.size() <= 2, lent::add);
+
+        assertThat(lent).isEqualTo(asked.subList(2, 8)).allMatch(key -> "own".equals(key.flow().tenant()));
+        List<KeyQueue> left = new ArrayList<>();
+        workers.scheduler.lend(own, _ -> false, left::add);
+        assertThat(left).isEqualTo(asked.subList(0, 2));
     }
 
     @Test
