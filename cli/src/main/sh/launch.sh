@@ -73,8 +73,8 @@ not_replaced() {
         case $option in
             -Xmx*) case $users in *' -Xmx'* | *' -XX:MaxHeapSize='* | *' -XX:MaxRAMPercentage='*) continue ;; esac ;;
             # An initial heap above the user's maximum is an error. A file of options may state one too.
-            -Xms*) case $users in *' -Xm'[snx]* | *HeapSize=* | *' -XX:'*RAM* | *' @'* | *' -XX:VMOptionsFile='* | *' -XX:Flags='*) continue ;; esac ;;
-            -XX:+Use*GC) case $users in *' -XX:+Use'*'GC '*) continue ;; esac ;;
+            -Xms*) case $users in *' -Xm'[snx]* | *' -m'[sx][0-9]* | *HeapSize=* | *' -XX:'*RAM* | *' @'* | *' -XX:VMOptionsFile='* | *' -XX:Flags='*) continue ;; esac ;;
+            -XX:+Use*GC) case $users in *'+UseG1GC '* | *'+UseZGC '* | *'+UseParallelGC '* | *'+UseSerialGC '* | *'+UseShenandoahGC '* | *'+UseEpsilonGC '*) continue ;; esac ;;
         esac
         printf '%s ' "$option"
     done

@@ -23,6 +23,7 @@ class LaunchTest {
         "JAVA_TOOL_OPTIONS, -XX:MaxRAMPercentage=70, -XX:+UseSerialGC -XX:+ExitOnOutOfMemoryError",
         "JDK_JAVA_OPTIONS, -Da=b -XX:+UseG1GC, -Xmx512m -XX:+ExitOnOutOfMemoryError",
         "TAILRACE_JAVA_OPTS, -Dsome.GC=-Xmx, " + DEFAULT_OPTIONS,
+        "JAVA_TOOL_OPTIONS, -XX:+UseStringDeduplication -XX:+DisableExplicitGC, " + DEFAULT_OPTIONS,
     })
     void userJvmOptionsOverrideDefaults(String variable, String value, String expected) throws Exception {
         assertThat(shell(Map.of(variable, value), "not_replaced " + DEFAULT_OPTIONS))
@@ -40,6 +41,7 @@ class LaunchTest {
         "run, JDK_JAVA_OPTIONS, '\"-Xmx256m\"', false",
         "run, JDK_JAVA_OPTIONS, @options, false",
         "run, _JAVA_OPTIONS, -Xmx256m, false",
+        "run, TAILRACE_JAVA_OPTS, -mx256m, false",
     })
     void runStartsWithItsWholeHeapUnlessTheUserStatesASize(String verb, String variable, String value, boolean isWhole)
             throws Exception {

@@ -1,5 +1,4 @@
 package io.tailrace.executor;
-import java.util.concurrent.atomic.AtomicInteger;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -22,6 +21,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -94,7 +94,8 @@ class SharedTransactionTest {
 
             assertEffects(fixture, "a", ids.subList(0, 5));
             assertThat(runs).hasValue(3);
-            assertThat(fixture.count("SELECT sum(attempts) FROM tailrace.internal_command")).isOne();
+            assertThat(fixture.count("SELECT sum(attempts) FROM tailrace.internal_command"))
+                    .isOne();
         }
     }
 

@@ -60,7 +60,10 @@ final class SharedCommands implements SharedClaim.Statements {
 
     @Override
     public void addSelection(RoundTrip trip, Connection connection, List<ClaimRequest> requests) throws SQLException {
-        trip.add(lockRows, Sql.array(connection, "uuid", requests, ClaimRequest::id), MAX_BYTES / Math.max(1, requests.size()));
+        trip.add(
+                lockRows,
+                Sql.array(connection, "uuid", requests, ClaimRequest::id),
+                MAX_BYTES / Math.max(1, requests.size()));
     }
 
     @Override

@@ -80,7 +80,8 @@ final class RecordPacker {
                 due.queueKey(),
                 due.isFromLane(),
                 shared == null ? flow : shared,
- due.userHash(), due.payloadBytes(),
+                due.userHash(),
+                due.payloadBytes(),
                 heapBytes,
                 Bytes.of(bytes));
     }
@@ -153,7 +154,10 @@ final class RecordPacker {
             long offset,
             Object queueKey,
             boolean isFromLane,
-            Flow flow, int userHash, int payloadBytes, long heapBytes,
+            Flow flow,
+            int userHash,
+            int payloadBytes,
+            long heapBytes,
             Bytes bytes)
             implements QueuedRecord {
         @Override

@@ -264,7 +264,8 @@ public final class KeyedWorkerPool implements AutoCloseable {
     }
 
     /** See {@link KeyQueue#collect}. */
-    synchronized List<RowTask> collect(KeyQueue own, int limit, Predicate<RowTask> isAlike, Predicate<RowTask> eligible) {
+    synchronized List<RowTask> collect(
+            KeyQueue own, int limit, Predicate<RowTask> isAlike, Predicate<RowTask> eligible) {
         List<RowTask> tasks = new ArrayList<>(own.leading(limit, eligible));
         List<KeyQueue> borrowed = new ArrayList<>();
         if (!tasks.isEmpty() && tasks.size() < limit) {

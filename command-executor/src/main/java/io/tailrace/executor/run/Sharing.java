@@ -164,6 +164,8 @@ final class Sharing {
         if (!succeeded && size == 2) {
             coolDownEndNanos = System.nanoTime() + COOL_DOWN.toNanos();
         }
-        size = succeeded ? Math.min(context.channel().table().maxSharedRows(), size + 1) : Math.clamp((size + rowsBeforeFailure) / 2, 2, size);
+        size = succeeded
+                ? Math.min(context.channel().table().maxSharedRows(), size + 1)
+                : Math.clamp((size + rowsBeforeFailure) / 2, 2, size);
     }
 }

@@ -162,13 +162,16 @@ class SchedulerTest {
             workers.add(new Flow("ship", "tenant-" + tenant), 2, 1, 1);
         }
         workers.add(new Flow("bill", "own"), 2, 1, 1);
-        assertThat(Objects.requireNonNull(workers.scheduler.next(0)).queue().flow()).isEqualTo(own);
+        assertThat(Objects.requireNonNull(workers.scheduler.next(0)).queue().flow())
+                .isEqualTo(own);
         List<KeyQueue> asked = new ArrayList<>();
         List<KeyQueue> lent = new ArrayList<>();
 
         workers.scheduler.lend(own, key -> asked.add(key) && asked.size() <= 2, lent::add);
 
-        assertThat(lent).isEqualTo(asked.subList(2, 8)).allMatch(key -> "own".equals(key.flow().tenant()));
+        assertThat(lent)
+                .isEqualTo(asked.subList(2, 8))
+                .allMatch(key -> "own".equals(key.flow().tenant()));
         List<KeyQueue> left = new ArrayList<>();
         workers.scheduler.lend(own, _ -> false, left::add);
         assertThat(left).isEqualTo(asked.subList(0, 2));

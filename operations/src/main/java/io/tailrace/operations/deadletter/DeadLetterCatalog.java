@@ -4,7 +4,6 @@ import io.tailrace.operations.deadletter.DeadLetterGroups.Cause;
 import io.tailrace.operations.deadletter.DeadLetterGroups.Group;
 import java.time.Instant;
 import java.util.AbstractList;
-import java.util.HashMap;
 import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -93,26 +92,21 @@ public final class DeadLetterCatalog extends AbstractList<DeadLetter> implements
         }
         IdentityHashMap<DeadLetter, Entry> known = new IdentityHashMap<>(letters.size());
         entries.forEach(entry -> known.put(entry.letter(), entry));
-        Map<ErrorPattern, String> errorIds = new HashMap<>();
-        Map<Cause, Cause> causes = new HashMap<>();
-        Map<Optional<String>, Optional<String>> tenants = new HashMap<>();
+        SharedFields shared = new SharedFields();
         return new DeadLetterCatalog(
                 letters,
                 letters.stream()
-                        .map(each -> known.computeIfAbsent(each, letter -> {
-                            String errorId = errorIds.computeIfAbsent(letter.errorPattern(), ErrorPattern::id);
-                            Cause cause = causes.computeIfAbsent(
-                                    new Cause(letter.name(), letter.reason(), errorId), first -> first);
-                            return new Entry(
-                                    letter,
-                                    cause,
-                                    errorIds.computeIfAbsent(ErrorPattern.ofOutermost(letter), ErrorPattern::id),
-                                    letter.source().intern(),
-                                    letter.orderingKey(),
-                                    tenants.computeIfAbsent(letter.tenant(), first -> first),
-                                    letter.lastFailure(),
-                                    letter.searchText());
-                        }))
+                        .map(each -> known.computeIfAbsent(
+                                each,
+                                letter -> new Entry(
+                                        letter,
+                                        shared.causeOf(letter),
+                                        shared.idOf(ErrorPattern.ofOutermost(letter)),
+                                        letter.source().intern(),
+                                        letter.orderingKey(),
+                                        shared.tenantOf(letter),
+                                        letter.lastFailure(),
+                                        letter.searchText())))
                         .toList());
     }
 
@@ -146,9 +140,9 @@ public final class DeadLetterCatalog extends AbstractList<DeadLetter> implements
     }
 
     private static List<Group> group(List<Entry> selected) {
-        DeadLetterGroups all = new DeadLetterGroups();
-        selected.forEach(entry -> all.add(entry.letter(), entry));
-        return all.largestFirst();
+        DeadLetterGroups<DeadLetter> all = new DeadLetterGroups<>();
+        selected.forEach(entry -> all.add(entry.letter(), entry.cause(), entry.tenant(), entry.lastFailure()));
+        return all.largestFirst(letter -> letter);
     }
 
     private List<Entry> select(DeadLetterFilter filter) {

@@ -6,9 +6,15 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
 
-/** Counts dead letters by cause, and keeps only the latest one of each cause. Not thread-safe. */
-public final class DeadLetterGroups {
+/**
+ * Counts dead letters by cause, and keeps only the latest one of each cause. Not thread-safe.
+ *
+ * @param <T> what stands for a dead letter
+ */
+public final class DeadLetterGroups<T> {
 
     /**
      * The dead letters that share a name, reason and {@link ErrorPattern}, represented by the latest.
@@ -32,15 +38,12 @@ public final class DeadLetterGroups {
 
     record Cause(String name, String reason, String errorId) {}
 
-    private final Map<Cause, Tally> tallies = new LinkedHashMap<>();
+    private final Map<Cause, Tally<T>> tallies = new LinkedHashMap<>();
 
     DeadLetterGroups() {}
 
-    /** @param fields those of the letter, which the caller may have parsed in advance */
-    void add(DeadLetter letter, LetterFields fields) {
-        Instant failure = fields.lastFailure();
-        Tally tally = tallies.computeIfAbsent(
-                new Cause(fields.name(), fields.reason(), fields.errorId()), _ -> new Tally(letter, failure));
+    void add(T letter, Cause cause, Optional<String> tenant, Instant failure) {
+        Tally<T> tally = tallies.computeIfAbsent(cause, _ -> new Tally<>(letter, failure));
         tally.count++;
         if (failure.isBefore(tally.first)) {
             tally.first = failure;
@@ -49,37 +52,42 @@ public final class DeadLetterGroups {
             tally.last = failure;
             tally.latest = letter;
         }
-        fields.tenant().ifPresent(tenant -> tally.tenants.merge(tenant, 1, Integer::sum));
+        tenant.ifPresent(id -> tally.tenants.merge(id, 1, Integer::sum));
     }
 
-    List<Group> largestFirst() {
+    /** Returns the latest dead letter of each group. */
+    List<T> latest() {
+        return tallies.values().stream().map(tally -> tally.latest).toList();
+    }
+
+    List<Group> largestFirst(Function<T, DeadLetter> toLetter) {
         return tallies.values().stream()
-                .map(Tally::toGroup)
+                .map(tally -> tally.toGroup(toLetter.apply(tally.latest)))
                 .sorted(Comparator.comparingInt(Group::count).reversed())
                 .toList();
     }
 
-    private static final class Tally {
+    private static final class Tally<T> {
         final Map<String, Integer> tenants = new HashMap<>();
-        DeadLetter latest;
+        T latest;
         Instant first;
         Instant last;
         int count;
 
-        Tally(DeadLetter letter, Instant failure) {
+        Tally(T letter, Instant failure) {
             latest = letter;
             first = failure;
             last = failure;
         }
 
-        Group toGroup() {
+        Group toGroup(DeadLetter letter) {
             List<TenantCount> largestFirst = tenants.entrySet().stream()
                     .map(each -> new TenantCount(each.getKey(), each.getValue()))
                     .sorted(Comparator.comparingInt(TenantCount::count)
                             .reversed()
                             .thenComparing(TenantCount::tenant))
                     .toList();
-            return new Group(latest, count, first, last, largestFirst);
+            return new Group(letter, count, first, last, largestFirst);
         }
     }
 }

@@ -7,19 +7,24 @@ import io.tailrace.kafka.read.CompactedTopicReader;
 import io.tailrace.kafka.read.CompactedTopicReader.LatestRecord;
 import io.tailrace.kafka.read.RecordFetcher;
 import io.tailrace.kafka.read.TopicScanner;
+import io.tailrace.operations.deadletter.DeadLetterGroups.Cause;
 import io.tailrace.operations.deadletter.DeadLetterGroups.Group;
 import java.time.Instant;
+import java.util.Comparator;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Gatherers;
+import java.util.stream.Stream;
 
 /**
  * Reads the current dead letters of one channel from its Kafka topic. The rows of a key are returned in order. Without
@@ -30,7 +35,11 @@ public final class DeadLetterReader {
     /** The limit for one retention pass. The next pass expires the rest. */
     private static final int MAX_EXPIRED = 50_000;
 
+    /** That many dead letters are in memory with their payloads, while groups are made. */
+    private static final int MAX_FETCHED = 100;
+
     private final CompactedTopicReader topic;
+    private final Supplier<RecordFetcher> newFetcher;
     private final String channel;
     private final Optional<DeadLetterIndex> index;
 
@@ -41,6 +50,8 @@ public final class DeadLetterReader {
     public DeadLetterReader(TailraceConfig config, String channel, Optional<DeadLetterIndex> index) {
         this.topic =
                 new CompactedTopicReader(config.kafka(), config.topicNames().deadLetters(channel));
+        this.newFetcher =
+                () -> new RecordFetcher(config.kafka(), config.topicNames().deadLetters(channel));
         this.channel = channel;
         this.index = index;
     }
@@ -57,41 +68,65 @@ public final class DeadLetterReader {
     /** Groups the selected dead letters, largest group first. */
     public List<Group> groups(DeadLetterFilter filter) {
         // A limit selects by the replay order, which needs all dead letters in memory.
-        Optional<List<DeadLetter>> letters =
-                filter.limit() < Integer.MAX_VALUE ? Optional.of(listWithoutPayloads(filter)) : indexed();
-        return letters.map(all ->
-                        DeadLetterCatalog.EMPTY.updatedTo(select(all, filter)).groups(DeadLetterFilter.ALL))
-                .orElseGet(() -> scanGroups(filter));
+        return filter.limit() < Integer.MAX_VALUE
+                ? DeadLetterCatalog.EMPTY.updatedTo(listWithoutPayloads(filter)).groups(DeadLetterFilter.ALL)
+                : scanGroups(filter);
     }
 
-    /** Reads the topic twice, so that a dead letter takes no more memory than its id and its position. */
+    private record Position(int partition, long offset) {
+        static final Comparator<Position> ORDER =
+                Comparator.comparingInt(Position::partition).thenComparingLong(Position::offset);
+
+        static Position of(DeadLetter letter) {
+            return new Position(letter.partition(), letter.offset());
+        }
+    }
+
+    /** Keeps only what a group counts of each dead letter, and then fetches the latest one of each group. */
     private List<Group> scanGroups(DeadLetterFilter filter) {
-        record Position(int partition, long offset) {}
+        record Counted(Position position, Cause cause, Optional<String> tenant, Instant failure) {}
         Predicate<DeadLetter> matcher = filter.matcher();
-        Set<Position> selected =
-                new HashSet<>(read(letter -> Optional.of(new Position(letter.partition(), letter.offset()))
-                                .filter(_ -> matcher.test(letter)))
-                        .live((position, _) -> position));
+        SharedFields shared = new SharedFields();
+        DeadLetterGroups<Position> groups = new DeadLetterGroups<>();
+        DeadLetterLog<Counted> log = read(letter -> Optional.of(letter)
+                .filter(matcher)
+                .map(_ -> new Counted(
+                        Position.of(letter), shared.causeOf(letter), shared.tenantOf(letter), letter.lastFailure())));
+        // The order breaks ties, and the partitions are read in any.
+        log.stream()
+                .sorted(Comparator.comparing(Counted::position, Position.ORDER))
+                .forEach(each -> groups.add(each.position(), each.cause(), each.tenant(), each.failure()));
+        Map<Position, DeadLetter> latest = summariesAt(groups.latest());
+        // One that is missing was removed meanwhile, and compacted.
+        return latest.keySet().containsAll(groups.latest())
+                ? groups.largestFirst(position -> Objects.requireNonNull(latest.get(position)))
+                : scanGroups(filter);
+    }
+
+    private Map<Position, DeadLetter> summariesAt(List<Position> positions) {
         DeadLetterSummarizer summarizer = new DeadLetterSummarizer();
-        DeadLetterGroups groups = new DeadLetterGroups();
-        topic.scan(_ -> true, TopicScanner.READ_TIMEOUT, record -> {
-            if (selected.contains(new Position(record.partition(), record.offset()))) {
-                DeadLetter letter = summarizer.summarize(DeadLetter.of(channel, LatestRecord.of(record)));
-                groups.add(letter, letter);
-            }
-        });
-        return groups.largestFirst();
+        try (RecordFetcher fetcher = newFetcher.get()) {
+            return positions.stream()
+                    .sorted(Position.ORDER)
+                    .gather(Gatherers.windowFixed(MAX_FETCHED))
+                    .flatMap(some -> fetchAt(fetcher, some))
+                    .collect(Collectors.toMap(Position::of, summarizer::summarize));
+        }
     }
 
     /** Fetches the complete records, by letter id. Omits those that compaction has removed since the listing. */
     public Map<String, DeadLetter> fetch(RecordFetcher fetcher, List<DeadLetter> summaries) {
+        return fetchAt(fetcher, summaries.stream().map(Position::of).toList())
+                .collect(Collectors.toMap(DeadLetter::letterId, letter -> letter));
+    }
+
+    private Stream<DeadLetter> fetchAt(RecordFetcher fetcher, List<Position> positions) {
         Map<Integer, SortedSet<Long>> offsets = new HashMap<>();
-        summaries.forEach(summary -> offsets.computeIfAbsent(summary.partition(), _ -> new TreeSet<>())
-                .add(summary.offset()));
+        positions.forEach(each ->
+                offsets.computeIfAbsent(each.partition(), _ -> new TreeSet<>()).add(each.offset()));
         return offsets.entrySet().stream()
                 .flatMap(partition -> fetcher.fetch(partition.getKey(), partition.getValue()).stream())
-                .map(record -> DeadLetter.of(channel, LatestRecord.of(record)))
-                .collect(Collectors.toMap(DeadLetter::letterId, letter -> letter));
+                .map(record -> DeadLetter.of(channel, LatestRecord.of(record)));
     }
 
     /** The selected dead letters without payloads, and the letter ids of the whole topic. */

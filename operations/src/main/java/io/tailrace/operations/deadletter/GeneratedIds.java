@@ -31,8 +31,12 @@ final class GeneratedIds {
         if (word.length() < MIN_LENGTH) {
             return false;
         }
+        return (word.contains("_") && hasPrefixOfId(word)) || hasRandomLetters(word);
+    }
+
+    private static boolean hasPrefixOfId(String word) {
         Matcher prefixed = PREFIXED.matcher(word);
-        return (prefixed.matches() && !NAME_PREFIXES.contains(prefixed.group(1))) || hasRandomLetters(word);
+        return prefixed.matches() && !NAME_PREFIXES.contains(prefixed.group(1));
     }
 
     /** Four in ten pairs of random letters are unusual, and hardly any pair in a word. */

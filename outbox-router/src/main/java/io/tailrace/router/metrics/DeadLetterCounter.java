@@ -2,10 +2,9 @@ package io.tailrace.router.metrics;
 
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.record.Reason;
-import io.tailrace.kafka.client.KafkaHeaders;
 import io.tailrace.kafka.deadletter.DeadLetterFold;
 import io.tailrace.kafka.deadletter.DeadLetterIds;
-import org.apache.kafka.clients.consumer.ConsumerRecord;
+import io.tailrace.kafka.read.CompactedTopicReader.LatestRecord;
 
 /**
  * Feeds the gauges of a channel from its dead letter topic. It follows the same rule as {@code dlq list}, but keeps
@@ -27,16 +26,16 @@ public final class DeadLetterCounter extends DeadLetterFold {
     }
 
     @Override
-    protected void put(String id, String key, ConsumerRecord<byte[], byte[]> record) {
+    protected void put(String id, String key, LatestRecord record) {
         // A copy of an earlier version is now outdated.
         forgetLast(id);
         lastByKey.put(hash(key), 0, Integer.toUnsignedLong(id.hashCode()));
-        Reason reason = KafkaHeaders.fromKafka(record.headers()).reason().orElse(null);
-        gauges.onDeadLetter(name(id, id.hashCode()), reason, record.timestamp());
+        Reason reason = record.headers().reason().orElse(null);
+        gauges.onDeadLetter(name(id, id.hashCode()), reason, record.timestampMs());
     }
 
     @Override
-    protected void addLateCopy(String id, String key, ConsumerRecord<byte[], byte[]> record) {}
+    protected void addLateCopy(String id, String key, LatestRecord record) {}
 
     @Override
     protected void remove(String id) {

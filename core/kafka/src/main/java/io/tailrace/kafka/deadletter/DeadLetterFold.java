@@ -4,6 +4,7 @@ import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.kafka.client.KafkaHeaders;
+import io.tailrace.kafka.read.CompactedTopicReader.LatestRecord;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 
 /**
@@ -33,15 +34,16 @@ public abstract class DeadLetterFold {
         }
         String key = Bytes.of(record.key()).utf8();
         String rowId = DeadLetterIds.rowId(key);
-        Headers headers = KafkaHeaders.fromKafka(record.headers());
+        LatestRecord letter = record.value() == null ? null : LatestRecord.of(record);
+        Headers headers = letter == null ? KafkaHeaders.fromKafka(record.headers()) : letter.headers();
         String id = DeadLetterIds.of(channel, rowId, headers);
-        if (record.value() != null) {
+        if (letter != null) {
             forgetLast(key);
             // If the router rewrote the dead letter while it was being copied, the copy is outdated.
             if (isLast(rowId, id)) {
-                addLateCopy(id, key, record);
+                addLateCopy(id, key, letter);
             } else {
-                put(id, key, record);
+                put(id, key, letter);
             }
         } else if (headers.text(HeaderName.CE_SOURCE).isPresent()) {
             remove(id);
@@ -53,10 +55,10 @@ public abstract class DeadLetterFold {
     }
 
     /** Replaces the dead letter with this id. It is now stored under the key, and is the last record of that key. */
-    protected abstract void put(String id, String key, ConsumerRecord<byte[], byte[]> record);
+    protected abstract void put(String id, String key, LatestRecord record);
 
     /** Notes a record that is now the last of its key, but changes no dead letter. */
-    protected abstract void addLateCopy(String id, String key, ConsumerRecord<byte[], byte[]> record);
+    protected abstract void addLateCopy(String id, String key, LatestRecord record);
 
     protected abstract void remove(String id);
 

@@ -4,9 +4,10 @@ import io.tailrace.contract.header.HeaderName;
 import io.tailrace.contract.header.Headers;
 import io.tailrace.contract.name.Topics;
 import io.tailrace.contract.record.Sha256;
+import java.util.HexFormat;
 import java.util.List;
+import java.util.StringJoiner;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 
 /**
  * Builds and parses dead letter ids, which distinguish the dead letters of rows that share a row id. The format, {@code
@@ -31,9 +32,11 @@ public final class DeadLetterIds {
     private DeadLetterIds() {}
 
     public static String of(String channel, String rowId, Headers headers) {
-        String identity = (channel.equals(Topics.COMMANDS) ? COMMAND_IDENTITY : EVENT_IDENTITY)
-                .stream().map(name -> headers.text(name).orElse("")).collect(Collectors.joining("\n"));
-        return rowId + "~" + Sha256.hex(identity).substring(0, DIGITS);
+        StringJoiner identity = new StringJoiner("\n");
+        for (HeaderName name : channel.equals(Topics.COMMANDS) ? COMMAND_IDENTITY : EVENT_IDENTITY) {
+            identity.add(headers.text(name).orElse(""));
+        }
+        return rowId + "~" + HexFormat.of().formatHex(Sha256.bytes(identity.toString()), 0, DIGITS / 2);
     }
 
     /** Returns the headers that a tombstone needs to identify this dead letter. */
@@ -45,6 +48,8 @@ public final class DeadLetterIds {
 
     /** Extracts the row id from a record key, which is either a row id or a dead letter id. */
     public static String rowId(String key) {
-        return ID_PATTERN.matcher(key).matches() ? key.substring(0, key.length() - DIGITS - 1) : key;
+        return key.contains("~") && ID_PATTERN.matcher(key).matches()
+                ? key.substring(0, key.length() - DIGITS - 1)
+                : key;
     }
 }

@@ -14,7 +14,7 @@ import java.util.Optional;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Predicate;
-import org.apache.kafka.clients.consumer.ConsumerRecord;
+import java.util.stream.Stream;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerConfig;
 
@@ -66,8 +66,8 @@ public final class DeadLetterLog<T> extends DeadLetterFold {
     }
 
     @Override
-    protected void put(String id, String key, ConsumerRecord<byte[], byte[]> record) {
-        Optional<T> kept = mapper.apply(LatestRecord.of(record));
+    protected void put(String id, String key, LatestRecord record) {
+        Optional<T> kept = mapper.apply(record);
         entriesById.remove(id);
         kept.ifPresent(value -> {
             entriesById.put(id, new Entry<>(key, value));
@@ -76,8 +76,8 @@ public final class DeadLetterLog<T> extends DeadLetterFold {
     }
 
     @Override
-    protected void addLateCopy(String id, String key, ConsumerRecord<byte[], byte[]> record) {
-        mapper.apply(LatestRecord.of(record)).ifPresent(_ -> lastIdByKey.put(key, id));
+    protected void addLateCopy(String id, String key, LatestRecord record) {
+        mapper.apply(record).ifPresent(_ -> lastIdByKey.put(key, id));
     }
 
     @Override
@@ -119,6 +119,11 @@ public final class DeadLetterLog<T> extends DeadLetterFold {
                         each.getValue().kept(),
                         isHidden(each) ? each.getKey() : each.getValue().recordKey()))
                 .toList();
+    }
+
+    /** Returns the current dead letters without their record keys. */
+    public Stream<T> stream() {
+        return entriesById.values().stream().map(Entry::kept);
     }
 
     public List<T> hidden() {

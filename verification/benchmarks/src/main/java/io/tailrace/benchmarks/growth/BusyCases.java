@@ -13,9 +13,6 @@ final class BusyCases {
 
     private static final String RATE = "commands a second";
 
-    /** The router must have stored a burst before it is due. */
-    private static final int STORING_MICROS_PER_COMMAND = 100;
-
     private static final Duration ONE_KEY_TIME = Duration.ofSeconds(20);
 
     private BusyCases() {}
@@ -24,8 +21,10 @@ final class BusyCases {
     static void dueBurst(GrowthTrial trial, int commands) throws Exception {
         try (Installation service = new Installation(trial, new Shape(trial, 0).subscriptions(1))) {
             service.start();
+            long start = ResourceUsage.nowMicros();
             service.runTraffic("warm-", commands / 20);
-            long due = ResourceUsage.nowMicros() + 5_000_000 + (long) commands * STORING_MICROS_PER_COMMAND;
+            // The router must have stored the burst before it is due. The warm-up tells how fast the machine is.
+            long due = ResourceUsage.nowMicros() + 5_000_000 + 5 * (ResourceUsage.nowMicros() - start) / 2;
             trial.sql.execute("SET synchronous_commit = off", RowSql.inTransactions(0, commands, 1_000, """
                     INSERT INTO tailrace.internal_command (command_name, ordering_key, tenant_id, run_at, payload)
                     SELECT 'job-0', 'due-' || n, 'large', to_timestamp(%s / 1e6), (%s)::json

@@ -52,7 +52,7 @@ enum GrowthItem {
             GrowthTrial.Step page = () -> admin.page(Topics.EVENTS, filter, Optional.empty(), 50);
             trial.measure("index: first call", page);
             trial.measure("index: filtered page", page);
-            trial.measure("index: groups", () -> admin.groups(Topics.EVENTS, DeadLetterFilter.ALL));
+            trial.measure("index: groups", () -> admin.catalog(Topics.EVENTS).groups(DeadLetterFilter.ALL));
             admin.replay(Topics.EVENTS, filter.withLimit(1), new OperatorRequest("growth", "benchmark", false));
             trial.measure("index: page after a change", page);
         }
