@@ -90,7 +90,7 @@ final class DroppedFields {
             json.nextToken();
             sum = digest(json) * (2 * sum + 1);
         }
-        return new SplittableRandom(sum + first.ordinal()).nextLong();
+        return new SplittableRandom(sum + first.id()).nextLong();
     }
 
     private @Nullable Field visit(@Nullable Object value, JsonNode json, List<String> path)
