@@ -190,7 +190,8 @@ public final class LaneScheduler {
         if (isOverdue || isWaitingOrStopped(head)) {
             return head;
         }
-        return window.open() && window.inFlight() < maxInFlight
+        // If all rows are in flight, each reply would scan the rest of the lane in vain.
+        return window.open() && window.inFlight() < Math.min(maxInFlight, change.requireLane().rows())
                 ? change.first(window.frontier(), LaneScheduler::isWaitingOrStopped)
                 : null;
     }

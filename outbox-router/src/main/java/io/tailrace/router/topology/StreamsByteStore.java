@@ -23,7 +23,8 @@ record StreamsByteStore(KeyValueStore<org.apache.kafka.common.utils.Bytes, byte[
 
     @Override
     public void delete(Bytes key) {
-        store.delete(wrap(key.array()));
+        // KeyValueStore.delete would first read the old value.
+        store.put(wrap(key.array()), null);
     }
 
     @Override
