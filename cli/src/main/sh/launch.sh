@@ -238,6 +238,8 @@ launch() {
         console) options='-Xmx512m -XX:+ExitOnOutOfMemoryError' ;;
         *) options='-Xmx512m -XX:+UseSerialGC -XX:TieredStopAtLevel=1' ;;
     esac
+    # This verb is for many dead letters, which both compilers together read a third sooner.
+    case " $* " in *' dlq groups '*) options=${options% -XX:TieredStopAtLevel=1} ;; esac
     # The JVM warns about RocksDB's native library and Kafka's use of Unsafe to unmap files, unless these are allowed.
     native_access=--enable-native-access=ALL-UNNAMED
     options="$options $native_access --sun-misc-unsafe-memory-access=allow"

@@ -50,6 +50,14 @@ class LaunchTest {
         assertThat(shell(Map.of(variable, value), script).contains("-Xms512m")).isEqualTo(isWhole);
     }
 
+    @ParameterizedTest
+    @CsvSource({"dlq groups, false", "-c a.yml dlq groups --channel events, false", "dlq list, true", "status, true"})
+    void shortVerbsUseOnlyTheQuickCompiler(String verb, boolean isQuick) throws Exception {
+        String options = shell(Map.of(), "find_java() { echo 25 echo; }; share_classes() { :; }; lib=/lib; launch " + verb);
+        assertThat(options).contains("-XX:+UseSerialGC");
+        assertThat(options.contains("-XX:TieredStopAtLevel=1")).isEqualTo(isQuick);
+    }
+
     @Test
     void replacesAsciiLocaleWithUtf8() throws Exception {
         assertThat(shell(Map.of("LC_ALL", "C"), "use_utf8; locale charmap")).isEqualTo("UTF-8");

@@ -58,6 +58,10 @@ public record ErrorPattern(String errorClass, String message) {
         boolean varies = false;
         for (int i = 0; i <= message.length(); i++) {
             char next = i < message.length() ? message.charAt(i) : ' ';
+            // Most characters are these, and need no lookup.
+            if (next >= 'a' && next <= 'z') {
+                continue;
+            }
             if (Character.isDigit(next) || next == '@') {
                 varies = true;
             } else if (!Character.isLowerCase(next) && !Character.isUpperCase(next) && "-_.+".indexOf(next) < 0) {

@@ -38,6 +38,8 @@ final class Operator implements AutoCloseable {
     /** As the start script sets them. */
     private static final List<String> VERB_OPTIONS = List.of("-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1");
 
+    private static final List<String> GROUPS_OPTIONS = List.of("-XX:+UseSerialGC");
+
     private final GrowthTrial trial;
     private final ConfigTree config;
     private final Path configFile;
@@ -81,7 +83,7 @@ final class Operator implements AutoCloseable {
         }
         long cpuNanos = CpuTimes.exitedChildrenNanos();
         long clients = kafkaClients();
-        ContenderJvm verb = start(VERB_OPTIONS, arguments);
+        ContenderJvm verb = start(arguments.startsWith("dlq groups") ? GROUPS_OPTIONS : VERB_OPTIONS, arguments);
         try (verb) {
             measure(line, () -> Wait.until(trial.process.patience(), 10, () -> !verb.isAlive()));
         }
