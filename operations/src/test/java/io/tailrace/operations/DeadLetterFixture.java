@@ -107,6 +107,15 @@ public final class DeadLetterFixture {
 
     /** Writes a dead letter with this reason for each row. */
     public void addAll(String channel, List<String> rowIds, String reason) {
+        addAll(channel, rowIds, HeaderName.REASON, reason);
+    }
+
+    /** Writes dead letters of events with one time of failure. */
+    public void addFailedAtOnce(List<String> rowIds) {
+        addAll(Topics.EVENTS, rowIds, HeaderName.FAILED_AT, "1700000000000");
+    }
+
+    private void addAll(String channel, List<String> rowIds, HeaderName header, String value) {
         write(rowIds.stream()
                 .map(id -> record(channel, id, id, 0, "inline", "{}"))
                 .map(letter -> new ProducerRecord<>(
@@ -115,7 +124,7 @@ public final class DeadLetterFixture {
                         letter.key(),
                         letter.value(),
                         KafkaHeaders.toKafka(
-                                KafkaHeaders.fromKafka(letter.headers()).with(HeaderName.REASON, reason))))
+                                KafkaHeaders.fromKafka(letter.headers()).with(header, value))))
                 .toList());
     }
 

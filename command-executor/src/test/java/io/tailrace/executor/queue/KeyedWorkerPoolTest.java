@@ -1,5 +1,6 @@
 package io.tailrace.executor.queue;
 
+import java.util.stream.LongStream;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -167,6 +168,30 @@ class KeyedWorkerPoolTest {
             assertThat(List.of(turns.take(), turns.take()))
                     .extracting(task -> task.record().offset())
                     .containsExactly(1L, 2L);
+        }
+    }
+
+    @Test
+    void workerCollectsAlikeKeysBehindOthersWhichKeepTheirTurn() throws Exception {
+        BlockingQueue<List<Long>> turns = new LinkedBlockingQueue<>();
+        try (KeyedWorkerPool queues = new KeyedWorkerPool(WorkerCounts.of(1, false), _ -> false)) {
+            PartitionAssignment partition = SimulatedWorkers.partition(0);
+            queues.submit(
+                    partition,
+                    LongStream.range(0, 8).mapToObj(offset -> row(partition, offset)).toList());
+            queues.start(
+                    queue -> {
+                        long user = queue.head().record().offset() % 2;
+                        List<RowTask> tasks = queue.collect(3, task -> task.record().offset() % 2 == user, _ -> true);
+                        turns.add(tasks.stream().map(task -> task.record().offset()).toList());
+                        tasks.forEach(RowTask::finish);
+                        return Duration.ZERO;
+                    },
+                    _ -> {});
+
+            assertThat(List.of(turns.take(), turns.take()))
+                    .containsExactly(List.of(0L, 2L, 4L), List.of(1L, 3L, 5L));
+            assertThat(List.of(turns.take(), turns.take())).containsExactly(List.of(6L), List.of(7L));
         }
     }
 

@@ -1,5 +1,6 @@
 package io.tailrace.operations.replay;
 
+import java.util.Comparator;
 import static java.util.stream.Collectors.groupingBy;
 import static java.util.stream.Collectors.mapping;
 import static java.util.stream.Collectors.toList;
@@ -145,6 +146,18 @@ class DeadLetterAdminTest {
                             .map(group -> tuple(group.count(), group.first(), group.last(), group.tenants()))
                             .toList());
         }
+    }
+
+    @Test
+    void lastPositionStandsForAGroupWhoseLettersFailedAtOneTime() {
+        dlq.addFailedAtOnce(IntStream.range(0, 40).mapToObj(n -> "row-" + n).toList());
+        DeadLetter last = deadLetters.listWithoutPayloads(Topics.EVENTS, DeadLetterFilter.ALL).stream()
+                .max(Comparator.comparingInt(DeadLetter::partition).thenComparingLong(DeadLetter::offset))
+                .orElseThrow();
+
+        assertThat(new DeadLetterAdmin(config, 3_000).groups(Topics.EVENTS, DeadLetterFilter.ALL))
+                .extracting(Group::count, group -> group.latest().rowId())
+                .containsExactly(tuple(40, last.rowId()));
     }
 
     @Test

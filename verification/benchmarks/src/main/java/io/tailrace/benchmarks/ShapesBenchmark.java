@@ -38,11 +38,15 @@ final class ShapesBenchmark extends Benchmark {
     @Option(names = "--time", defaultValue = "75", description = "Seconds for which each shape is measured.")
     private int measuredSeconds;
 
+    @Option(names = "--rows", description = "Least rows of a measured burst, for a deeper backlog.")
+    private int leastRows = CommandTurns.MIN_BURST;
+
     private final Map<RowShape, TableResults> results = new LinkedHashMap<>();
 
     @Override
     void prepare() {
         options.requireRange("--warm-up", warmUpSeconds, 0, 10_000);
+        options.requireRange("--rows", leastRows, CommandTurns.MIN_BURST, 200_000);
         options.requireRange("--time", measuredSeconds, 0, 10_000);
     }
 
@@ -62,8 +66,8 @@ final class ShapesBenchmark extends Benchmark {
             var _ = rounds.warmUp(Duration.ofSeconds(warmUpSeconds));
             for (RowShape shape : shapes) {
                 progress("measuring " + shape);
-                peer.use(shape);
-                own.use(shape);
+                peer.use(shape, leastRows);
+                own.use(shape, leastRows);
                 // Finds the size of the bursts, and runs the shape's own code.
                 var _ = rounds.measure(Duration.ZERO);
                 Rounds.Series series = rounds.measure(Duration.ofSeconds(measuredSeconds));
@@ -87,7 +91,7 @@ final class ShapesBenchmark extends Benchmark {
 
     @Override
     void putSettings(ObjectNode settings) {
-        settings.put("spring", isSpring).put("warmUpSeconds", warmUpSeconds).put("measuredSeconds", measuredSeconds);
+        settings.put("spring", isSpring).put("warmUpSeconds", warmUpSeconds).put("measuredSeconds", measuredSeconds).put("leastRows", leastRows);
     }
 
     @Override

@@ -15,7 +15,7 @@ import java.util.Map;
 public final class CommandTurns {
 
     private static final int PER_TRANSACTION = 100;
-    private static final int MIN_BURST = 1_000;
+    public static final int MIN_BURST = 1_000;
 
     /** A burst is sized to last about this long, so that its start and end weigh the same for fast and slow contenders. */
     private static final int BURST_SECONDS = 3;
@@ -31,6 +31,7 @@ public final class CommandTurns {
     private final RunningContender running;
     private final EffectTable effects;
     private RowShape shape = RowShape.PLAIN;
+    private int minBurst = MIN_BURST;
     private final Map<Work, Double> rates = new EnumMap<>(Work.class);
     private final Map<Work, Integer> turns = new EnumMap<>(Work.class);
 
@@ -51,9 +52,10 @@ public final class CommandTurns {
         clearEffects();
     }
 
-    /** Gives the later bursts this shape. The first of each work is short, and tells how large the next must be. */
-    public void use(RowShape next) {
+    /** Gives the later bursts this shape. The first of each work has the least rows, and tells how large the next must be. */
+    public void use(RowShape next, int leastRows) {
         shape = next;
+        minBurst = leastRows;
         rates.clear();
     }
 
@@ -93,7 +95,7 @@ public final class CommandTurns {
             }
             TurnMeter meter = environment.beginTurn(running);
             long startMicros = nowMicros();
-            int size = Math.max(MIN_BURST, (int) (rates.getOrDefault(work, 0.0) * BURST_SECONDS));
+            int size = Math.max(minBurst, (int) (rates.getOrDefault(work, 0.0) * BURST_SECONDS));
             for (int i = 0; i < bursts; i++) {
                 burst(work, size);
             }
