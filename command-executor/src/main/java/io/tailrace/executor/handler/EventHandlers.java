@@ -222,7 +222,7 @@ public final class EventHandlers {
     EventHandlers with(Upcaster upcaster) {
         RowName name = RowName.event(upcaster.name()).match(valid -> valid, problem -> {
             throw new IllegalArgumentException("%s declares the invalid name '%s': %s"
-                    .formatted(upcaster.getClass().getName(), upcaster.name(), problem));
+                    .formatted(Upcasters.describe(upcaster), upcaster.name(), problem));
         });
         return new EventHandlers(bySubscription, upcasters.with(name, upcaster), interceptors);
     }

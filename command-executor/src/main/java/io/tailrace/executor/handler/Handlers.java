@@ -431,8 +431,9 @@ public final class Handlers {
 
         private static RowName parseName(String text, Object owner) {
             return RowName.command(text).match(valid -> valid, problem -> {
+                String code = owner instanceof Upcaster upcaster ? Upcasters.describe(upcaster) : classOf(owner);
                 throw new IllegalArgumentException(
-                        "%s declares the invalid name '%s': %s".formatted(classOf(owner), text, problem));
+                        "%s declares the invalid name '%s': %s".formatted(code, text, problem));
             });
         }
 

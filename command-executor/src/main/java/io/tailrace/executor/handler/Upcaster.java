@@ -40,10 +40,11 @@ public interface Upcaster {
     }
 
     private static Upcaster of(String name, boolean isForEvents, int from, UnaryOperator<JsonNode> change) {
-        record Adapter(String name, boolean isForEvents, int from, UnaryOperator<JsonNode> change) implements Upcaster {
+        record Adapter(String name, boolean isForEvents, int from, UnaryOperator<JsonNode> function)
+                implements Upcaster, Upcasters.OfFunction {
             @Override
             public JsonNode upcast(JsonNode payload) {
-                return change.apply(payload);
+                return function.apply(payload);
             }
         }
         return new Adapter(name, isForEvents, from, change);

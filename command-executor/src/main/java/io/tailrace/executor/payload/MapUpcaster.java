@@ -3,6 +3,7 @@ package io.tailrace.executor.payload;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tailrace.executor.handler.Upcaster;
+import io.tailrace.executor.handler.Upcasters;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -27,12 +28,24 @@ public interface MapUpcaster extends Upcaster {
 
     /** Creates a command upcaster from a function. */
     static Upcaster of(String name, int from, Consumer<Map<String, @Nullable Object>> edit) {
-        return Upcaster.of(name, from, payload -> apply(edit, payload));
+        return adapt(name, false, from, edit);
     }
 
     /** Creates an event upcaster from a function. */
     static Upcaster ofEvent(String name, int from, Consumer<Map<String, @Nullable Object>> edit) {
-        return Upcaster.ofEvent(name, from, payload -> apply(edit, payload));
+        return adapt(name, true, from, edit);
+    }
+
+    private static Upcaster adapt(
+            String name, boolean isForEvents, int from, Consumer<Map<String, @Nullable Object>> edit) {
+        record Adapter(String name, boolean isForEvents, int from, Consumer<Map<String, @Nullable Object>> function)
+                implements MapUpcaster, Upcasters.OfFunction {
+            @Override
+            public void edit(Map<String, @Nullable Object> payload) {
+                function.accept(payload);
+            }
+        }
+        return new Adapter(name, isForEvents, from, edit);
     }
 
     private static JsonNode apply(Consumer<Map<String, @Nullable Object>> edit, JsonNode payload) {

@@ -7,6 +7,7 @@ import io.tailrace.executor.handler.PayloadCodec;
 import io.tailrace.executor.handler.PayloadCodec.Mismatch;
 import io.tailrace.executor.handler.PayloadUnreadable;
 import io.tailrace.executor.handler.Upcaster;
+import io.tailrace.executor.handler.Upcasters;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -68,7 +69,7 @@ public final class Payloads {
             }
             rethrowIfUnrelated(e);
             String cause =
-                    running.getClass().getName() + " threw " + e.getClass().getName();
+                    Upcasters.describe(running) + " threw " + e.getClass().getName();
             throw new PayloadUnreadable("version %d of %s cannot be upcast to version %d: %s"
                     .formatted(running.from(), running.name(), running.from() + 1, cause));
         }

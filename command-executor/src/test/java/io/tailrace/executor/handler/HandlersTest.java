@@ -111,6 +111,7 @@ class HandlersTest {
                 .hasMessageContaining("remove the version from the name");
         Upcaster one = Upcaster.of("ship", 1, payload -> payload);
         assertThatThrownBy(() -> Handlers.builder().add(one).add(Upcaster.of("ship", 1, payload -> payload)))
+                .hasMessageContaining("both the upcaster in " + HandlersTest.class.getName())
                 .hasMessageContaining("version 1 of 'ship'");
     }
 

@@ -379,6 +379,22 @@ class PayloadReaderTest {
                 .hasMessageNotContaining("s3cret");
     }
 
+    @Test
+    void failingUpcasterIsNamedByTheClassThatDeclaresIt() {
+        Upcaster onMap = MapUpcaster.of("ship", 2, _ -> {
+            throw new IllegalStateException();
+        });
+        Ship ship = new Ship(Optional.empty());
+        String named = "the upcaster in " + PayloadReaderTest.class.getName() + " threw ";
+
+        Handlers withMap = Handlers.builder().add(onMap).build();
+        assertThatThrownBy(() -> read(withMap, "ship.v2", "{}", ship, Shipment.class))
+                .hasMessageContaining(named + "java.lang.IllegalStateException");
+        Handlers withTree = Handlers.builder().add(TO_3).build();
+        assertThatThrownBy(() -> read(withTree, "ship.v2", "[]", ship, Shipment.class))
+                .hasMessageContaining(named + "java.lang.ClassCastException");
+    }
+
     private <T> T read(Handlers handlers, String name, String payload, CommandHandler handler, Class<T> type)
             throws PayloadUnreadable {
         Handlers copy =
