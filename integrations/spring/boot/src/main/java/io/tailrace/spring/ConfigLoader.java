@@ -130,8 +130,12 @@ final class ConfigLoader {
             return Tailrace.builder(ConfigFile.read("properties", "{}", all));
         }
         if (!file.exists()) {
-            throw new StartRefused(
-                    location + " does not exist: set tailrace.config to a file or a classpath: location");
+            // The variable may have been exported for the command line, by someone who has never set the property.
+            String variable = context.getEnvironment().getProperty("TAILRACE_CONFIG");
+            String remedy = location.equals(variable)
+                    ? "Spring reads the variable TAILRACE_CONFIG as tailrace.config, so unset that variable, or set it"
+                    : "set tailrace.config";
+            throw new StartRefused(location + " does not exist: " + remedy + " to a file or a classpath: location");
         }
         return file.isFile()
                 ? Tailrace.builder(file.getFile().toPath(), all)

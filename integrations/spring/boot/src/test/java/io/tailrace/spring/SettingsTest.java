@@ -243,6 +243,20 @@ class SettingsTest {
                 .doesNotContain("hunter2", "BOOTSTRAP");
     }
 
+    @Test
+    void aMissingFileIsBlamedOnTheVariableOnlyIfThatNamesIt() {
+        String missing = directory.resolve("missing.yml").toString();
+        var byVariable = withVariables(Map.of("TAILRACE_CONFIG", missing));
+        byVariable.run(context -> assertThat(context)
+                .getFailure()
+                .hasStackTraceContaining(missing + " does not exist: Spring reads the variable TAILRACE_CONFIG"));
+
+        var byProperty = OFFLINE.withPropertyValues("tailrace.config=" + missing);
+        byProperty.run(context -> assertThat(context)
+                .getFailure()
+                .hasStackTraceContaining(missing + " does not exist: set tailrace.config to a file"));
+    }
+
     private static ApplicationContextRunner withVariables(Map<String, Object> variables) {
         return OFFLINE.withInitializer(context -> context.getEnvironment()
                 .getPropertySources()
