@@ -6,7 +6,7 @@ import io.tailrace.contract.redact.SecretPaths;
 import io.tailrace.contract.redact.Secrets;
 import io.tailrace.postgres.Sql;
 import io.tailrace.postgres.outbox.OutboxReader;
-import io.tailrace.postgres.outbox.ScrubMark;
+import io.tailrace.postgres.outbox.ScrubFlag;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -20,7 +20,7 @@ import java.util.UUID;
 /**
  * The missing events that a recovery withholds, because their rows have lost their secrets.
  *
- * @param inDoubt how many of them have no {@link ScrubMark}, but a null secret that an earlier release can have left
+ * @param inDoubt how many of them have no {@link ScrubFlag}, but a null secret that an earlier release can have left
  * @param ids the first few, those in doubt first; after a dry run, at least all that are in doubt
  */
 public record ScrubbedEvents(long count, long inDoubt, List<UUID> ids) {
@@ -76,7 +76,7 @@ public record ScrubbedEvents(long count, long inDoubt, List<UUID> ids) {
             Sql.run(
                     connection,
                     "DELETE FROM tailrace_withheld WHERE in_doubt AND id IN (SELECT d.event_id FROM %s d WHERE %s)"
-                            .formatted(missing.tables().qualified(TableNames.DELIVERY), ScrubMark.KEEPS_SECRETS));
+                            .formatted(missing.tables().qualified(TableNames.DELIVERY), ScrubFlag.KEEPS_SECRETS));
             if (unread.isPresent()) {
                 unread.get().deleteUnread(connection, "tailrace_withheld", "in_doubt");
             }
@@ -116,7 +116,7 @@ public record ScrubbedEvents(long count, long inDoubt, List<UUID> ids) {
         Connection connection = missing.connection();
         TableNames tables = missing.tables();
         Sql.run(connection, "CREATE TEMPORARY TABLE tailrace_withheld (candidate tid, id uuid, in_doubt boolean)");
-        String sql = CANDIDATES.formatted(tables.qualified(tables.outbox()), ScrubMark.unmarkedUntil(tables));
+        String sql = CANDIDATES.formatted(tables.qualified(tables.outbox()), ScrubFlag.unmarkedUntil(tables));
         List<Candidate> found = new ArrayList<>();
         try (PreparedStatement statement = connection.prepareStatement(sql)) {
             statement.setString(1, insertedBefore);
@@ -124,7 +124,7 @@ public record ScrubbedEvents(long count, long inDoubt, List<UUID> ids) {
             statement.setFetchSize(FETCH_SIZE);
             ResultSet row = statement.executeQuery();
             while (row.next()) {
-                boolean isMarked = ScrubMark.isIn(row.getString("headers"));
+                boolean isMarked = ScrubFlag.isIn(row.getString("headers"));
                 if (isMarked || (row.getBoolean("is_old") && hasNullSecret(row, secrets))) {
                     found.add(new Candidate(row.getString("candidate"), row.getObject("id", UUID.class), !isMarked));
                     if (found.size() == BATCH_SIZE) {
@@ -138,7 +138,7 @@ public record ScrubbedEvents(long count, long inDoubt, List<UUID> ids) {
     }
 
     private static boolean hasNullSecret(ResultSet row, Secrets secrets) throws SQLException {
-        return ScrubMark.hasNullSecret(
+        return ScrubFlag.hasNullSecret(
                 secrets.ofEvent(row.getString("event_name")),
                 OutboxReader.readPayload(row),
                 row.getString("content_type"),

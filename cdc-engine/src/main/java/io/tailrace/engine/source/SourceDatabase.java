@@ -15,7 +15,7 @@ import io.tailrace.postgres.DataOrigin;
 import io.tailrace.postgres.SchemaCheck;
 import io.tailrace.postgres.Sql;
 import io.tailrace.postgres.format.Lsn;
-import io.tailrace.postgres.outbox.ScrubMark;
+import io.tailrace.postgres.outbox.ScrubFlag;
 import io.tailrace.schema.PatternTable;
 import io.tailrace.schema.Publication;
 import io.tailrace.schema.SecretTable;
@@ -207,11 +207,11 @@ public final class SourceDatabase {
         update("started_at = now() WHERE slot = ? AND started_at IS NULL", preflight.slotName());
     }
 
-    /** See {@link ScrubMark#endUnmarkedScrubs}. */
+    /** See {@link ScrubFlag#endUnmarkedScrubs}. */
     public void endUnmarkedScrubs() throws SQLException {
         try (Connection connection = connections.openSql(applicationName)) {
             Sql.run(connection, "SET synchronous_commit = local");
-            ScrubMark.endUnmarkedScrubs(connection, preflight.tables());
+            ScrubFlag.endUnmarkedScrubs(connection, preflight.tables());
         }
     }
 

@@ -190,7 +190,7 @@ class ConfigReloaderTest {
             Files.writeString(contract, "{\"properties\": {\"card\": {\"x-secret\": true}}}");
             Files.writeString(file, text("sales-2") + contracts);
             reloader.requestReload();
-            assertThat(next(logged)).startsWith("ERROR").contains("secrets that contracts mark", "NOT hidden");
+            assertThat(next(logged)).startsWith("ERROR").contains("secrets that contracts declare", "NOT hidden");
             assertThat(applied).isEmpty();
         }
     }

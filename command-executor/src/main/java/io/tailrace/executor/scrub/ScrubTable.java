@@ -4,7 +4,7 @@ import io.tailrace.contract.name.TableNames;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.contract.redact.SecretPaths;
 import io.tailrace.postgres.Sql;
-import io.tailrace.postgres.outbox.ScrubMark;
+import io.tailrace.postgres.outbox.ScrubFlag;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Objects;
@@ -17,7 +17,7 @@ import org.postgresql.util.ServerErrorMessage;
 /**
  * Erases secret values from the payload and headers of finished rows. If the values cannot be removed individually, the
  * whole payload is erased. Scrubbing is idempotent, uses the id index and locks only the row. The update is not
- * captured, because the publication carries only inserts. It gives an event the {@link ScrubMark}; a command needs none,
+ * captured, because the publication carries only inserts. It gives an event the {@link ScrubFlag}; a command needs none,
  * because a completed or cancelled one never runs again.
  */
 public final class ScrubTable {
@@ -115,7 +115,7 @@ public final class ScrubTable {
                     write,
                     columns.json(),
                     binary == null ? null : binary.array(),
-                    marksRows ? ScrubMark.addTo(columns.headers()) : columns.headers(),
+                    marksRows ? ScrubFlag.addTo(columns.headers()) : columns.headers(),
                     row.id());
             Sql.run(connection, CHECK_CONSTRAINTS);
         }

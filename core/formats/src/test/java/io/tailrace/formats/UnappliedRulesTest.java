@@ -24,7 +24,7 @@ class UnappliedRulesTest {
             {'type':'double','scale':2}                        | the attribute "scale"
             {'type':'int','default':1}                         | "default" in a type; move it
             {'type':'string','maxLength':3}                    | the attribute "maxLength"
-            'string','confluent:tags':['PII']                  | the attribute "confluent:tags", and the field is not marked as a secret
+            'string','confluent:tags':['PII']                  | the attribute "confluent:tags", and the field is not declared as a secret
             """)
     void avroNamesTheRuleAndItsField(String type, String rule) throws Exception {
         assertThat(avroField(type).warnings())
@@ -53,7 +53,7 @@ class UnappliedRulesTest {
             repeated int32 a = 1 [(validate.rules).repeated = {min_items: 1}];   | Paid.a | (validate.rules)
             option (buf.validate.message).cel = {expression: 'this.a > 0'};      | Paid   | (buf.validate.message)
             oneof by { option (validate.required) = true; int32 a = 1; }         | Paid.by | (validate.required)
-            string a = 1 [(confluent.field_meta).tags = 'PII'];                  | Paid.a | (confluent.field_meta), and the field is not marked as a secret
+            string a = 1 [(confluent.field_meta).tags = 'PII'];                  | Paid.a | (confluent.field_meta), and the field is not declared as a secret
             string a = 1 [(confluent.field_meta).tags = 'PII', debug_redact = true]; | Paid.a | (confluent.field_meta)
             map<string, Line> a = 1;                                             | Line.n | (google.api.field_behavior)
             option debug_redact = true;                                          | Paid   | debug_redact here; put it on a field

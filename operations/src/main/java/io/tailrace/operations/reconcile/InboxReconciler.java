@@ -22,7 +22,7 @@ import io.tailrace.operations.subscription.RawEventScan;
 import io.tailrace.operations.subscription.RawEventScan.Event;
 import io.tailrace.operations.subscription.RedeliveryWriter;
 import io.tailrace.postgres.Sql;
-import io.tailrace.postgres.outbox.ScrubMark;
+import io.tailrace.postgres.outbox.ScrubFlag;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -202,7 +202,7 @@ final class InboxReconciler {
                 List<Optional<StoredEvent>> events = loader.load(connection, rows);
                 List<UUID> marked = Sql.list(
                         connection,
-                        ScrubMark.selectMarked(tables),
+                        ScrubFlag.selectFlagged(tables),
                         found -> found.getObject(1, UUID.class),
                         Sql.array(connection, "uuid", rows, InboxRow::id));
                 Map<UUID, Optional<StoredEvent>> sendable = new HashMap<>();

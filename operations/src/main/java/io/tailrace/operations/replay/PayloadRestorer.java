@@ -30,7 +30,7 @@ import io.tailrace.postgres.outbox.OutboxReader;
 import io.tailrace.postgres.outbox.OutboxReader.Identity;
 import io.tailrace.postgres.outbox.OutboxReader.Matches;
 import io.tailrace.postgres.outbox.OutboxRow;
-import io.tailrace.postgres.outbox.ScrubMark;
+import io.tailrace.postgres.outbox.ScrubFlag;
 import io.tailrace.schema.SecretTable;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -274,7 +274,7 @@ final class PayloadRestorer implements AutoCloseable {
                             ? Optional.<Row>empty()
                             : Optional.of(new Row(
                                     new StoredEvent(custom.toHeaders(), row.payload()),
-                                    ScrubMark.isIn(row.headersJson()),
+                                    ScrubFlag.isIn(row.headersJson()),
                                     outbox.mayBeScrubbed(connection, row, erasedSecrets(connection, letter))));
                 }));
     }

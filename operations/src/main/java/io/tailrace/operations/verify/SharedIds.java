@@ -13,7 +13,7 @@ import io.tailrace.kafka.read.RecordFetcher;
 import io.tailrace.operations.StoredSecrets;
 import io.tailrace.operations.verify.Fact.Content;
 import io.tailrace.postgres.outbox.OutboxReader;
-import io.tailrace.postgres.outbox.ScrubMark;
+import io.tailrace.postgres.outbox.ScrubFlag;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.HashMap;
@@ -117,7 +117,7 @@ final class SharedIds implements AutoCloseable {
         String inbox = config.source().tables().qualified(TableNames.DELIVERY);
         for (List<UUID> batch :
                 ids.stream().gather(Gatherers.windowFixed(ROWS_PER_STATEMENT)).toList()) {
-            String sql = FIRST_ROW.formatted(inbox, tables.outbox(), tables.inserted(), ScrubMark.IS_MARKED);
+            String sql = FIRST_ROW.formatted(inbox, tables.outbox(), tables.inserted(), ScrubFlag.IS_IN_ROW);
             tables
                     .queryByIds(sql, row -> Map.entry(row.getObject(1, UUID.class), eventOf(row)), batch, channel)
                     .stream()

@@ -10,7 +10,7 @@ import io.tailrace.postgres.IndexPlans;
 import io.tailrace.postgres.Sql;
 import io.tailrace.postgres.StandbyNames;
 import io.tailrace.postgres.moved.MovedTableCheck;
-import io.tailrace.postgres.outbox.ScrubMark;
+import io.tailrace.postgres.outbox.ScrubFlag;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -215,7 +215,7 @@ final class Tables {
                 .map(Fact::id)
                 .distinct()
                 .toList();
-        String sql = ScrubMark.selectMarked(config.source().tables());
+        String sql = ScrubFlag.selectFlagged(config.source().tables());
         for (UUID id : queryByIds(sql, row -> row.getObject(1, UUID.class), uncaptured)) {
             List<Fact> facts = new ArrayList<>(byId.getOrDefault(id, List.of()));
             facts.add(Fact.of(id, Fact.Kind.SCRUBBED, Topics.EVENTS, "", 0));

@@ -52,7 +52,7 @@ final class DlqListVerb extends Verb.WithOutput {
 
     @Option(
             names = "--after",
-            paramLabel = "<mark>",
+            paramLabel = "<cursor>",
             description = "The cursor printed with the previous page; use with --channel and the same --limit.")
     private @Nullable String after;
 

@@ -664,7 +664,7 @@ public final class ConfigKeys {
             ValueType.TEXT,
             "",
             "The directory with a schema file for each event name and version: a path, which may be"
-                    + " relative to the working directory, or `classpath:contracts`. The files can also mark"
+                    + " relative to the working directory, or `classpath:contracts`. The files can also declare"
                     + " which fields are secret.");
     static final ConfigKey<Boolean> CONTRACTS_ROUNDING = key(
             "contracts.rounding",

@@ -132,7 +132,7 @@ final class Linker {
         } else if (schema.isOnlyReference() && hasSecretBesideReference(schema.node)) {
             throw new InvalidContractException(
                     schema.problem(
-                            "before draft 2019-09, what stands beside \"$ref\" has no effect, and here it marks a secret; put both into \"allOf\""));
+                            "before draft 2019-09, what stands beside \"$ref\" has no effect, and here it declares a secret; put both into \"allOf\""));
         }
         return copy;
     }

@@ -142,7 +142,7 @@ final class FileMapper {
                 mistake(location, "write debug_redact without parentheses");
             }
         } else if (FieldOptions.getDescriptor().findFieldByName(name.split("\\.", -1)[0]) == null) {
-            mistake(location, "a field has no option %s; a secret is marked [debug_redact = true]".formatted(name));
+            mistake(location, "a field has no option %s; a secret needs [debug_redact = true]".formatted(name));
         } else if (name.equals("packed") || name.equals("debug_redact")) {
             if (option.getKind() != OptionElement.Kind.BOOLEAN) {
                 mistake(location, name + " must be true or false, without quotation marks");

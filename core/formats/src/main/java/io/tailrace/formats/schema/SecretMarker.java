@@ -4,7 +4,7 @@ import io.tailrace.contract.config.SpellingSuggestion;
 import java.util.Locale;
 import java.util.regex.Pattern;
 
-/** The property that marks a secret in JSON Schema and Avro. */
+/** The property that declares a secret in JSON Schema and Avro. */
 public final class SecretMarker {
 
     public static final String NAME = "x-secret";

@@ -11,7 +11,7 @@ import java.util.regex.Pattern;
 public final class UnappliedRules {
 
     /** Follows a tag by which a registry selects the fields to encrypt. Only a secret is hidden from operators. */
-    public static final String NO_SECRET = ", and the field is not marked as a secret";
+    public static final String NO_SECRET = ", and the field is not declared as a secret";
 
     /** The attribute with such tags in Avro and JSON Schema. */
     public static final String TAGS = "confluent:tags";

@@ -109,7 +109,7 @@ class JsonSchemaCheckTest {
 
     @ParameterizedTest
     @CsvSource(delimiterString = "=>", quoteCharacter = '`', textBlock = """
-            'properties':{'ssn':{'confluent:tags':['PII']}} => #/properties/ssn: Tailrace does not apply the keyword "confluent:tags", and the field is not marked as a secret
+            'properties':{'ssn':{'confluent:tags':['PII']}} => #/properties/ssn: Tailrace does not apply the keyword "confluent:tags", and the field is not declared as a secret
             'format':'iban' => the format "iban"
             'format':'date','formatMinimum':'2020-01-01' => the keyword "formatMinimum"
             'then':false => the keyword "then"

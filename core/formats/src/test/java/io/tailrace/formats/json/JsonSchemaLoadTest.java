@@ -53,7 +53,7 @@ class JsonSchemaLoadTest {
             {'X_Secret':true} => hides nothing
             {'secret':true} => hides nothing
             {'properties':{'x-secret':true}} => move it into the field
-            {'$schema':'http://json-schema.org/draft-07/schema#','$ref':'#/$defs/a','$defs':{'a':{}},'items':{'x-secret':true}} => here it marks a secret
+            {'$schema':'http://json-schema.org/draft-07/schema#','$ref':'#/$defs/a','$defs':{'a':{}},'items':{'x-secret':true}} => here it declares a secret
             {'$ref':'#/$defs/a'} => leads to no schema
             {'$ref':'../money.json'} => leads to no file
             {'anyOf':[{'$ref':'#'}]} => a check would never end

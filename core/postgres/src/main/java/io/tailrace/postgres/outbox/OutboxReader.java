@@ -128,20 +128,20 @@ public final class OutboxReader {
         return Sql.one(connection, sql, OutboxReader::read, id);
     }
 
-    /** Whether the row has the {@link ScrubMark}, or has a null secret that an earlier release can have left. */
+    /** Whether the row has the {@link ScrubFlag}, or has a null secret that an earlier release can have left. */
     public boolean mayBeScrubbed(Connection connection, OutboxRow row, Secrets secrets) throws SQLException {
-        if (ScrubMark.isIn(row.headersJson())) {
+        if (ScrubFlag.isIn(row.headersJson())) {
             return true;
         }
-        return ScrubMark.hasNullSecret(secrets.ofEvent(row.name()), row.payload(), row.contentType(), row.headersJson())
+        return ScrubFlag.hasNullSecret(secrets.ofEvent(row.name()), row.payload(), row.contentType(), row.headersJson())
                 && Sql.isTrue(
                         connection,
                         MAY_LACK_MARK.formatted(
                                 table,
                                 names.qualified("event_insert_time"),
-                                ScrubMark.unmarkedUntil(names),
+                                ScrubFlag.unmarkedUntil(names),
                                 names.qualified(TableNames.DELIVERY),
-                                ScrubMark.KEEPS_SECRETS),
+                                ScrubFlag.KEEPS_SECRETS),
                         row.id(),
                         row.id());
     }

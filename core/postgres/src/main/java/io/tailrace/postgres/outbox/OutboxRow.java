@@ -41,7 +41,7 @@ public record OutboxRow(
 
     /**
      * Returns the event as the engine writes it, except for {@code ce_source} and the delivery headers. Returns empty if a
-     * handler must not get the row, because its headers are malformed, it has the {@link ScrubMark}, or it violates its
+     * handler must not get the row, because its headers are malformed, it has the {@link ScrubFlag}, or it violates its
      * contract. If the event has secrets, ask {@link OutboxReader#mayBeScrubbed} too.
      */
     public Optional<StoredEvent> forHandler(Contracts contracts) {

@@ -179,7 +179,7 @@ public final class ConfigReloader implements AutoCloseable {
     private void apply(TailraceConfig next, boolean isRequested) {
         if (!next.redact().equals(running.redact())) {
             throw new StartRefused(
-                    "the configuration section redact has changed, or the secrets that contracts mark, which requires a restart: until then the added secret fields are NOT hidden anywhere. "
+                    "the configuration section redact has changed, or the secrets that contracts declare, which requires a restart: until then the added secret fields are NOT hidden anywhere. "
                             + "Restart routers and executors, or revert that change to reload only the routes");
         }
         RouterConfig before = running.router();

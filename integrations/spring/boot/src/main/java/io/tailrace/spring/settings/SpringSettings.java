@@ -285,7 +285,7 @@ public final class SpringSettings {
             System.getLogger(SpringSettings.class.getName())
                     .log(
                             System.Logger.Level.WARNING,
-                            "The secrets that the contracts mark are not stored by this application: "
+                            "The secrets that the contracts declare are not stored by this application: "
                                     + e.getMessage());
             return listed;
         }
