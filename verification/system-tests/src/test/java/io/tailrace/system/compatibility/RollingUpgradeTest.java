@@ -1,5 +1,8 @@
 package io.tailrace.system.compatibility;
 
+import java.util.stream.Stream;
+import java.util.TreeMap;
+import java.util.Map;
 import static io.tailrace.system.compatibility.TwoContextLoad.ORDER;
 import static io.tailrace.system.compatibility.TwoContextLoad.TIMEOUT;
 import static io.tailrace.system.fixture.BillingHandler.BILLING;
@@ -88,7 +91,7 @@ class RollingUpgradeTest {
         Path config = Files.writeString(
                 directory.resolve("release.yml"),
                 settings(PipelineSettings.of(stack, directory)).yaml());
-        runReleaseDbVerb("migrate", config);
+        runReleaseVerb("db migrate", config);
         try (TestPipeline pipeline = TestPipeline.migrated(stack, RollingUpgradeTest::settings)) {
             PartReplacer replacer = new PartReplacer(app, pipeline);
             replacer.replace(PipelineStage.ROUTER, release);
@@ -114,12 +117,12 @@ class RollingUpgradeTest {
         Path config = Files.writeString(
                 directory.resolve("release.yml"),
                 settings(PipelineSettings.of(stack, directory)).yaml());
-        runReleaseDbVerb("migrate", config);
+        runReleaseVerb("db migrate", config);
         try (TestPipeline pipeline = TestPipeline.migrated(stack, RollingUpgradeTest::settings)) {
             String upgraded = app.queryString(FUNCTIONS_DIGEST);
 
-            runReleaseDbVerb("check", config);
-            runReleaseDbVerb("migrate", config);
+            runReleaseVerb("db check", config);
+            runReleaseVerb("db migrate", config);
 
             assertThat(app.queryString(FUNCTIONS_DIGEST)).isEqualTo(upgraded);
             pipeline.run("db check");
@@ -148,10 +151,10 @@ class RollingUpgradeTest {
         }
     }
 
-    private static void runReleaseDbVerb(String verb, Path config) {
+    private static void runReleaseVerb(String verb, Path config) {
         try (ChildJvm child = ChildJvm.of(ChildPart.MAIN_CLASS)
                 .classPath(releaseClassPath())
-                .arguments("db", verb, "--config", config.toString())
+                .arguments(Stream.concat(Stream.of(verb.split(" ")), Stream.of("--config=" + config)).toArray(String[]::new))
                 .start()) {
             assertThat(child.awaitExit(START_TIMEOUT))
                     .as(() -> String.join("\n", child.output()))
@@ -313,6 +316,48 @@ class RollingUpgradeTest {
         }
     }
 
+    /** The release finishes the commands, the waiting events and the dead letters that this build has stored. */
+    @Test
+    void wholeUpgradeIsRolledBackUnderLoad(Stack stack) throws Exception {
+        TestApplication app = TestApplication.create(new SqlRunner(stack.jdbcUrl()));
+        Path current = BillingHandler.writeServiceFile(directory.resolve("handlers"));
+        Path release = Path.of(releaseClassPath() + File.pathSeparator + current);
+        try (TestPipeline pipeline = installRelease(stack);
+                TwoContextLoad load = new TwoContextLoad(stack)) {
+            Map<String, ChildPart> processes = new TreeMap<>();
+            List.of("a", "b").forEach(name -> processes.put(name, startAll(pipeline, name, release)));
+            load.awaitFlow(BILLING);
+            pipeline.run("db migrate");
+            replaceEach(processes, pipeline, current, load);
+            holdBackThreeKeys(app, pipeline, load);
+            for (int n = 1; n <= 2; n++) {
+                app.insertCommand("fails", "{\"n\":" + n + ",\"unless\":\"mended\"}");
+            }
+
+            replaceEach(processes, pipeline.configure(settings -> settings.route("refunds.*")), release, load);
+
+            app.switchOn("mended");
+            Path config = directory.resolve("release.yml");
+            runReleaseVerb("dlq replay --channel events --key unrouted", config);
+            runReleaseVerb("dlq replay --channel billing --key stops", config);
+            load.assertOnceAndInOrder(BILLING);
+            await().atMost(TIMEOUT).untilAsserted(() -> assertThat(app.effectsOf("fails")).containsExactly(1, 2));
+
+            replaceEach(processes, pipeline, current, load);
+            load.assertOnceAndInOrder(BILLING);
+        }
+    }
+
+    /** Each process keeps its router's id and state directory. */
+    private void replaceEach(Map<String, ChildPart> processes, TestPipeline pipeline, Path classes, TwoContextLoad load)
+            throws SQLException {
+        for (Map.Entry<String, ChildPart> process : processes.entrySet()) {
+            process.getValue().stop();
+            process.setValue(startAll(pipeline, process.getKey(), classes));
+            load.awaitFlow(BILLING);
+        }
+    }
+
     private ChildPart startAll(TestPipeline pipeline, String name, Path classes) {
         ChildPart child =
                 pipeline.configure(settings -> asRouter(settings, name)).startAllInChild(classes);
@@ -366,8 +411,8 @@ class RollingUpgradeTest {
                 .with("subscriptions." + BILLING + ".on-dead-letter", "halt-key")
                 .with("router.routes.on-dead-letter", "halt-key")
                 .sessionTimeout(Duration.ofSeconds(6));
-        runReleaseDbVerb(
-                "migrate",
+        runReleaseVerb(
+                "db migrate",
                 Files.writeString(
                         directory.resolve("release.yml"),
                         change.apply(PipelineSettings.of(stack, directory)).yaml()));
