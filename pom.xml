@@ -803,7 +803,7 @@
         <plugin>
           <groupId>org.codehaus.mojo</groupId>
           <artifactId>properties-maven-plugin</artifactId>
-          <version>1.3.1</version>
+          <version>1.5.0</version>
         </plugin>
         <plugin>
           <groupId>com.diffplug.spotless</groupId>

@@ -19,7 +19,7 @@
     <test.forks>2</test.forks>
     <test.forks.slow>3</test.forks.slow>
     <module.name>io.tailrace.executor</module.name>
-    <agroal.version>3.2.1</agroal.version>
+    <agroal.version>3.3</agroal.version>
     <!-- Maven could not resolve transactions-jdbc 6.0.1. -->
     <atomikos.version>6.0.0</atomikos.version>
   </properties>
