@@ -53,7 +53,8 @@ class LaunchTest {
     @ParameterizedTest
     @CsvSource({"dlq groups, false", "-c a.yml dlq groups --channel events, false", "dlq list, true", "status, true"})
     void shortVerbsUseOnlyTheQuickCompiler(String verb, boolean isQuick) throws Exception {
-        String options = shell(Map.of(), "find_java() { echo 25 echo; }; share_classes() { :; }; lib=/lib; launch " + verb);
+        String options =
+                shell(Map.of(), "find_java() { echo 25 echo; }; share_classes() { :; }; lib=/lib; launch " + verb);
         assertThat(options).contains("-XX:+UseSerialGC");
         assertThat(options.contains("-XX:TieredStopAtLevel=1")).isEqualTo(isQuick);
     }

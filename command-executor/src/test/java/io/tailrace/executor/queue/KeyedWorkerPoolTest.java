@@ -1,6 +1,5 @@
 package io.tailrace.executor.queue;
 
-import java.util.stream.LongStream;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -16,6 +15,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 class KeyedWorkerPoolTest {
@@ -178,19 +178,23 @@ class KeyedWorkerPoolTest {
             PartitionAssignment partition = SimulatedWorkers.partition(0);
             queues.submit(
                     partition,
-                    LongStream.range(0, 8).mapToObj(offset -> row(partition, offset)).toList());
+                    LongStream.range(0, 8)
+                            .mapToObj(offset -> row(partition, offset))
+                            .toList());
             queues.start(
                     queue -> {
                         long user = queue.head().record().offset() % 2;
-                        List<RowTask> tasks = queue.collect(3, task -> task.record().offset() % 2 == user, _ -> true);
-                        turns.add(tasks.stream().map(task -> task.record().offset()).toList());
+                        List<RowTask> tasks =
+                                queue.collect(3, task -> task.record().offset() % 2 == user, _ -> true);
+                        turns.add(tasks.stream()
+                                .map(task -> task.record().offset())
+                                .toList());
                         tasks.forEach(RowTask::finish);
                         return Duration.ZERO;
                     },
                     _ -> {});
 
-            assertThat(List.of(turns.take(), turns.take()))
-                    .containsExactly(List.of(0L, 2L, 4L), List.of(1L, 3L, 5L));
+            assertThat(List.of(turns.take(), turns.take())).containsExactly(List.of(0L, 2L, 4L), List.of(1L, 3L, 5L));
             assertThat(List.of(turns.take(), turns.take())).containsExactly(List.of(6L), List.of(7L));
         }
     }

@@ -191,7 +191,9 @@ public final class LaneScheduler {
             return head;
         }
         // If all rows are in flight, each reply would scan the rest of the lane in vain.
-        return window.open() && window.inFlight() < Math.min(maxInFlight, change.requireLane().rows())
+        return window.open()
+                        && window.inFlight()
+                                < Math.min(maxInFlight, change.requireLane().rows())
                 ? change.first(window.frontier(), LaneScheduler::isWaitingOrStopped)
                 : null;
     }

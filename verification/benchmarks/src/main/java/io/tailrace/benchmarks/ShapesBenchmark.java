@@ -91,7 +91,10 @@ final class ShapesBenchmark extends Benchmark {
 
     @Override
     void putSettings(ObjectNode settings) {
-        settings.put("spring", isSpring).put("warmUpSeconds", warmUpSeconds).put("measuredSeconds", measuredSeconds).put("leastRows", leastRows);
+        settings.put("spring", isSpring)
+                .put("warmUpSeconds", warmUpSeconds)
+                .put("measuredSeconds", measuredSeconds)
+                .put("leastRows", leastRows);
     }
 
     @Override

@@ -1,8 +1,5 @@
 package io.tailrace.system.compatibility;
 
-import java.util.stream.Stream;
-import java.util.TreeMap;
-import java.util.Map;
 import static io.tailrace.system.compatibility.TwoContextLoad.ORDER;
 import static io.tailrace.system.compatibility.TwoContextLoad.TIMEOUT;
 import static io.tailrace.system.fixture.BillingHandler.BILLING;
@@ -49,9 +46,12 @@ import java.sql.Statement;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
@@ -154,7 +154,8 @@ class RollingUpgradeTest {
     private static void runReleaseVerb(String verb, Path config) {
         try (ChildJvm child = ChildJvm.of(ChildPart.MAIN_CLASS)
                 .classPath(releaseClassPath())
-                .arguments(Stream.concat(Stream.of(verb.split(" ")), Stream.of("--config=" + config)).toArray(String[]::new))
+                .arguments(Stream.concat(Stream.of(verb.split(" ")), Stream.of("--config=" + config))
+                        .toArray(String[]::new))
                 .start()) {
             assertThat(child.awaitExit(START_TIMEOUT))
                     .as(() -> String.join("\n", child.output()))
@@ -341,7 +342,8 @@ class RollingUpgradeTest {
             runReleaseVerb("dlq replay --channel events --key unrouted", config);
             runReleaseVerb("dlq replay --channel billing --key stops", config);
             load.assertOnceAndInOrder(BILLING);
-            await().atMost(TIMEOUT).untilAsserted(() -> assertThat(app.effectsOf("fails")).containsExactly(1, 2));
+            await().atMost(TIMEOUT)
+                    .untilAsserted(() -> assertThat(app.effectsOf("fails")).containsExactly(1, 2));
 
             replaceEach(processes, pipeline, current, load);
             load.assertOnceAndInOrder(BILLING);
