@@ -332,8 +332,12 @@ class RollingUpgradeTest {
             replaceEach(processes, pipeline, current, load);
             holdBackThreeKeys(app, pipeline, load);
             for (int n = 1; n <= 2; n++) {
-                app.insertCommand("fails", "{\"n\":" + n + ",\"unless\":\"mended\"}");
+                app.insertCommand("command-waits", "{\"n\":" + n + ",\"needs\":\"mended\"}");
+                app.insertCommand("command-stops", "{\"n\":" + n + ",\"rejectUnless\":\"mended\"}");
             }
+            await("the stamps of the commands")
+                    .atMost(TIMEOUT)
+                    .until(() -> app.queryLong("SELECT count(place) FROM " + TestApplication.COMMANDS) == 4);
 
             replaceEach(processes, pipeline.configure(settings -> settings.route("refunds.*")), release, load);
 
@@ -341,9 +345,12 @@ class RollingUpgradeTest {
             Path config = directory.resolve("release.yml");
             runReleaseVerb("dlq replay --channel events --key unrouted", config);
             runReleaseVerb("dlq replay --channel billing --key stops", config);
+            runReleaseVerb("dlq replay --channel commands --key command-stops", config);
             load.assertOnceAndInOrder(BILLING);
-            await().atMost(TIMEOUT)
-                    .untilAsserted(() -> assertThat(app.effectsOf("fails")).containsExactly(1, 2));
+            for (String key : List.of("command-waits", "command-stops")) {
+                await(key).atMost(TIMEOUT).untilAsserted(() -> assertThat(app.effectsOf(key))
+                        .containsExactly(1, 2));
+            }
 
             replaceEach(processes, pipeline, current, load);
             load.assertOnceAndInOrder(BILLING);
