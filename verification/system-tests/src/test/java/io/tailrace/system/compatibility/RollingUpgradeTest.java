@@ -348,8 +348,9 @@ class RollingUpgradeTest {
             runReleaseVerb("dlq replay --channel commands --key command-stops", config);
             load.assertOnceAndInOrder(BILLING);
             for (String key : List.of("command-waits", "command-stops")) {
-                await(key).atMost(TIMEOUT).untilAsserted(() -> assertThat(app.effectsOf(key))
-                        .containsExactly(1, 2));
+                await(key)
+                        .atMost(TIMEOUT)
+                        .untilAsserted(() -> assertThat(app.effectsOf(key)).containsExactly(1, 2));
             }
 
             replaceEach(processes, pipeline, current, load);
