@@ -18,6 +18,7 @@ import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /**
@@ -31,41 +32,52 @@ public final class SchemaSuite {
             .disable(JsonNodeFeature.STRIP_TRAILING_BIGDECIMAL_ZEROES)
             .build();
 
+    /**
+     * A stricter check of mailboxes would turn events that a released version routes into dead letters. Host names follow
+     * RFC 5890, without the mapping of UTS 46.
+     */
+    private static final Set<String> KNOWN_DEVIATIONS = Set.of(
+            "a non-ASCII character in the local part is not valid",
+            "a non-ASCII character in the domain is not valid",
+            "a non-ASCII character in a quoted pair is not valid",
+            "a backslash-escaped @ in an unquoted local part is not valid",
+            "a domain label starting with a combining mark is not valid",
+            "a lowercase IPv6 tag in an address literal is valid",
+            "fullwidth digits are mapped to ASCII digits",
+            "a zero width space is ignored by the mapping",
+            "a non-NFC U-label is valid after UTS 46 normalisation",
+            "a label of 63 fullwidth characters is valid after mapping",
+            "an ACE prefix produced by the mapping step is decoded as an A-label");
+
     private final Map<Outcome, Integer> counts = new EnumMap<>(Outcome.class);
 
-    private final Map<String, Bytes> remotes;
-
-    private SchemaSuite(Map<String, Bytes> remotes) {
-        this.remotes = remotes;
-    }
+    private SchemaSuite() {}
 
     private enum Outcome {
         PASSED,
         /** The schema does not load, with a message. */
         REFUSED,
-        /** The suite expects that a format is not asserted. */
+        /** The suite expects that a format is not asserted, or the case is a known deviation. */
         DEVIATES,
         WRONG
     }
 
     public static void main(String[] arguments) throws IOException {
+        Path directory = Path.of(arguments[0], "validation", "tests");
         boolean hasCases = false;
         boolean hasWrong = false;
         for (Draft draft : Draft.values()) {
-            Path directory = Path.of(arguments[0], "tests", directoryOf(draft));
-            if (!Files.isDirectory(directory)) {
-                System.out.println(directoryOf(draft) + ": not in this checkout");
-                continue;
-            }
-            SchemaSuite suite = new SchemaSuite(remotes(Path.of(arguments[0], "remotes"), draft));
+            SchemaSuite suite = new SchemaSuite();
             for (Path file : filesIn(directory)) {
-                for (JsonNode group : JSON.readTree(file.toFile())) {
-                    suite.run(directory.relativize(file).toString(), group, draft);
+                for (JsonNode group : JSON.readTree(file.toFile()).path("tests")) {
+                    if (applies(group.path("compatibility").asText("0"), releaseOf(draft))) {
+                        suite.run(directory.relativize(file).toString(), group, draft);
+                    }
                 }
             }
             System.out.printf(
-                    "%s: %d passed, %d refused, %d deviations, %d wrong%n",
-                    directoryOf(draft),
+                    "draft %d: %d passed, %d refused, %d deviations, %d wrong%n",
+                    releaseOf(draft),
                     suite.count(Outcome.PASSED),
                     suite.count(Outcome.REFUSED),
                     suite.count(Outcome.DEVIATES),
@@ -78,11 +90,9 @@ public final class SchemaSuite {
 
     private void run(String file, JsonNode group, Draft draft) throws IOException {
         JsonNode schema = group.path("schema");
-        if (schema instanceof ObjectNode object && !schema.has("$schema") && draft != Draft.V2020) {
-            object.put("$schema", draft.address());
-        }
+        stateDraft(schema, draft);
         String name = file + ", " + group.path("description").asText();
-        Map<String, Bytes> files = new HashMap<>(remotes);
+        Map<String, Bytes> files = externalSchemas(group, draft);
         files.put("a.b.v1.schema.json", Bytes.of(JSON.writeValueAsBytes(schema)));
         Contract contract;
         try {
@@ -102,7 +112,8 @@ public final class SchemaSuite {
             if (checked.isViolated() != test.path("valid").booleanValue()
                     && !checked.describe().contains("the check ended")) {
                 outcome = Outcome.PASSED;
-            } else if (file.equals("format.json") && description.contains("only an annotation")) {
+            } else if (group.path("tags").toString().contains("format-annotation")
+                    || KNOWN_DEVIATIONS.contains(description)) {
                 outcome = Outcome.DEVIATES;
             }
             add(outcome, 1, name + ", " + description + ": " + test.path("data") + " " + checked.describe());
@@ -120,35 +131,53 @@ public final class SchemaSuite {
         return counts.getOrDefault(outcome, 0);
     }
 
-    /** Tailrace fetches nothing, so the suite's remote schemas become files that have their addresses as ids. */
-    private static Map<String, Bytes> remotes(Path directory, Draft draft) throws IOException {
-        Map<String, Bytes> remotes = new HashMap<>();
-        for (Path file : Files.isDirectory(directory) ? filesIn(directory) : List.<Path>of()) {
-            String path = directory.relativize(file).toString().replace('\\', '/');
-            ObjectNode schema = (ObjectNode) JSON.readTree(file.toFile());
-            if (!schema.has(draft.idKeyword())) {
-                schema.put(draft.idKeyword(), "http://localhost:1234/" + path);
+    /** Reads a list such as {@code =3,7,<=2020}, in which the first term that is not older than the release decides. */
+    private static boolean applies(String compatibility, int release) {
+        boolean applies = true;
+        for (String term : compatibility.split(",", -1)) {
+            int bound = Integer.parseInt(term.replaceFirst("^<?=", ""));
+            applies = term.startsWith("<=")
+                    ? release <= bound
+                    : term.startsWith("=") ? release == bound : release >= bound;
+            if (release <= bound) {
+                break;
             }
-            remotes.put("remotes/" + path, Bytes.of(JSON.writeValueAsBytes(schema)));
         }
-        return remotes;
+        return applies;
+    }
+
+    /** A schema without a draft is read as the newest. */
+    private static void stateDraft(JsonNode schema, Draft draft) {
+        if (schema instanceof ObjectNode object && !schema.has("$schema") && draft != Draft.V2020) {
+            object.put("$schema", draft.address());
+        }
+    }
+
+    /** Tailrace fetches nothing, so a case's external schemas become files that have their addresses as ids. */
+    private static Map<String, Bytes> externalSchemas(JsonNode group, Draft draft) throws IOException {
+        Map<String, Bytes> files = new HashMap<>();
+        for (Map.Entry<String, JsonNode> external :
+                group.path("externalSchemas").properties()) {
+            ObjectNode schema = (ObjectNode) external.getValue();
+            stateDraft(schema, draft);
+            if (!schema.has(draft.idKeyword())) {
+                schema.put(draft.idKeyword(), external.getKey());
+            }
+            files.put("external/" + files.size() + ".json", Bytes.of(JSON.writeValueAsBytes(schema)));
+        }
+        return files;
     }
 
     private static List<Path> filesIn(Path directory) throws IOException {
         try (Stream<Path> files = Files.walk(directory)) {
-            return files.filter(file -> file.toString().endsWith(".json"))
+            return files.filter(file ->
+                            file.toString().endsWith(".json") && !file.startsWith(directory.resolve("proposals")))
                     .sorted()
                     .toList();
         }
     }
 
-    private static String directoryOf(Draft draft) {
-        return switch (draft) {
-            case V4 -> "draft4";
-            case V6 -> "draft6";
-            case V7 -> "draft7";
-            case V2019 -> "draft2019-09";
-            case V2020 -> "draft2020-12";
-        };
+    private static int releaseOf(Draft draft) {
+        return Integer.parseInt(draft.name().substring(1));
     }
 }
