@@ -28,6 +28,7 @@ final class ReleasedJson {
             INSERT INTO tailrace.internal_command (id, command_name, tenant_id, run_at) VALUES ('%s', 'later', 'acme', now() + interval '1 day');
             INSERT INTO tailrace.internal_command (command_name, ordering_key, tenant_id, payload) VALUES ('unhandled', 'k', 'acme', '{"password": "x"}');
             INSERT INTO tailrace.subscription_start VALUES ('billing', 'sales.*', now(), false);
+            SELECT tailrace.change_pattern('billing', 'sales.*', 'OPENED', '{}', NULL, false);
             SELECT tailrace.declare_schedule('report', 'unhandled', '@yearly')""".formatted(COMMAND);
 
     private final ReleasedNames released = new ReleasedNames("cli/src/test/resources/json-fields.txt");
@@ -111,6 +112,7 @@ final class ReleasedJson {
         add(subscribed, "subscriptions resume", "billing");
         add(subscribed, "subscriptions rerun", "--dry-run", "--since", "1h", "billing");
         add(subscribed, "erase", "--dry-run", "--tenant", "acme");
+        once("subscriptions forget", "--dry-run", "--pattern", "sales.*", "billing");
         once("subscriptions forget", "--dry-run", "billing");
     }
 

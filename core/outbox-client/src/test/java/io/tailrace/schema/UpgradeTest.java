@@ -41,7 +41,9 @@ class UpgradeTest {
 
     private static final int SIXTH_RELEASE = 23;
 
-    private static final int LATEST_RELEASE = 25;
+    private static final int SEVENTH_RELEASE = 25;
+
+    private static final int LATEST_RELEASE = 27;
 
     /** The first release of each schema version. */
     private static final Map<Integer, String> RELEASES = Map.of(
@@ -57,8 +59,10 @@ class UpgradeTest {
             "0.5.0",
             SIXTH_RELEASE,
             "0.6.0",
+            SEVENTH_RELEASE,
+            "0.8.0",
             LATEST_RELEASE,
-            "0.8.0");
+            "0.9.0");
 
     /** The files of release 0.1.0, in their order. */
     private static final List<String> FIRST_FILES = List.of(
@@ -113,7 +117,10 @@ class UpgradeTest {
         "ALL, 23, true",
         "INBOX, 25, false",
         "ALL, 25, false",
-        "ALL, 25, true"
+        "ALL, 25, true",
+        "INBOX, 27, false",
+        "ALL, 27, false",
+        "ALL, 27, true"
     })
     void upgradedSchemaEqualsFreshSchema(Scope scope, int version, boolean partitioned, Stack stack) throws Exception {
         Ownership ownership = SchemaTestDatabase.ownership(stack);
@@ -156,7 +163,9 @@ class UpgradeTest {
         "INBOX, 23",
         "ALL, 23",
         "INBOX, 25",
-        "ALL, 25"
+        "ALL, 25",
+        "INBOX, 27",
+        "ALL, 27"
     })
     void scriptOfTheTablesUpgradesToTheFreshSchema(Scope scope, int version, Stack stack) throws Exception {
         try (Connection connection = stack.connect()) {
@@ -216,7 +225,7 @@ class UpgradeTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"0.6.0, 23", "0.7.0, 23", "0.8.0, 25"})
+    @CsvSource({"0.6.0, 23", "0.7.0, 23", "0.8.0, 25", "0.9.0, 27"})
     void releasedFilesChangeOnlyWithHigherRevision(String release, int version) throws IOException {
         List<MigrationHistory.Entry> released = Pattern.compile("checksum\\) VALUES \\((\\d+), '(\\w+)', '(\\w+)'")
                 .matcher(readReleasedFile(release, Scope.ALL.name()))
@@ -337,6 +346,7 @@ class UpgradeTest {
                 FOURTH_RELEASE,
                 FIFTH_RELEASE,
                 SIXTH_RELEASE,
+                SEVENTH_RELEASE,
                 LATEST_RELEASE
             })
     void adoptionFindsTheReleaseOfTablesWithoutHistory(int version, Stack stack) throws Exception {

@@ -154,13 +154,28 @@ class RecordedInstallationTest {
     void storedSecretsAndCorrectionsStillApply(Stack stack) throws Exception {
         try (ArchivedInstallation installation = restore("installation-0.8.0.zip.gz", stack);
                 TestPipeline pipeline = TestPipeline.migrated(stack, installation.settings())) {
-            RecordedSecrets secrets = new RecordedSecrets(pipeline.configure(RecordedSecrets::settingsAfter));
-            finishInterventions(
-                    installation,
-                    pipeline,
-                    allHandlers().add(secrets.handlerAfter()),
-                    secrets::assertCorrectionRunsAndSecretsAreErased);
+            finishSecrets(installation, pipeline);
         }
+    }
+
+    /** Like {@link #storedSecretsAndCorrectionsStillApply}, with the features of 0.9.0. */
+    @Test
+    void changedPatternsAndEventsThatAreSetAsideContinue(Stack stack) throws Exception {
+        try (ArchivedInstallation installation = restore("installation-0.9.0.zip.gz", stack);
+                TestPipeline pipeline = TestPipeline.migrated(stack, installation.settings())) {
+            finishSecrets(installation, pipeline.configure(RecordedPatterns::settings));
+            new RecordedPatterns(TestApplication.attach(stack), pipeline).assertEachPatternContinues();
+        }
+    }
+
+    /** Finishes and checks the rows of all features that 0.8.0 has. */
+    private void finishSecrets(ArchivedInstallation installation, TestPipeline pipeline) throws Exception {
+        RecordedSecrets secrets = new RecordedSecrets(pipeline.configure(RecordedSecrets::settingsAfter));
+        finishInterventions(
+                installation,
+                pipeline,
+                allHandlers().add(secrets.handlerAfter()),
+                secrets::assertCorrectionRunsAndSecretsAreErased);
     }
 
     /**
@@ -414,11 +429,13 @@ class RecordedInstallationTest {
             RecordedInterventions interventions =
                     new RecordedInterventions(app, pipeline.configure(endpoint::settings));
             RecordedSecrets secrets = new RecordedSecrets(pipeline.configure(RecordedSecrets::settingsBefore));
+            RecordedPatterns patterns = new RecordedPatterns(app, pipeline.configure(RecordedPatterns::settings));
             contracts.writeFiles();
             inbound.constrainOutbox();
             pipeline.configure(contracts::settings).start(PipelineStage.ROUTER, PipelineStage.ENGINE);
             inbound.createTopics();
             changes.createTopic();
+            patterns.create();
             tenants.pause();
             try (CommandExecutor executor = pipeline.newExecutor(handlers(PAUSED, RecordedFeatures.LIMITED)
                     .add(changes.handlerBefore())
