@@ -91,8 +91,11 @@ class RowShapeChangesTest {
                     "ALTER SCHEMA tailrace RENAME TO elsewhere",
                     "SET session_replication_role = replica",
                     insert("elsewhere.outbox", 3));
-            awaitTwoPolls(stack);
-            stack.execute("ALTER SCHEMA elsewhere RENAME TO tailrace", insert(OUTBOX, 4));
+            // The next heartbeat fails, and ends the stream.
+            assertThat(awaitFailure(fixture)).contains("was renamed or moved", "\"elsewhere\".\"outbox\"");
+        }
+        stack.execute("ALTER SCHEMA elsewhere RENAME TO tailrace", insert(OUTBOX, 4));
+        try (EngineFixture _ = new EngineFixture(stack).started()) {
             assertThat(payloads(stack, 4)).containsExactly("1", "2", "3", "4");
         }
     }
@@ -202,17 +205,6 @@ class RowShapeChangesTest {
         }
         RefusalTest.awaitNoSessions(stack);
         return EngineFixture.config(stack);
-    }
-
-    /** Waits until a whole poll of the slot monitor has run. Each poll ends with the query of the slot. */
-    private static void awaitTwoPolls(Stack stack) throws SQLException {
-        for (int poll = 0; poll < 2; poll++) {
-            String polled = """
-                    SELECT count(*) FROM pg_stat_activity WHERE datname = current_database() AND query_start > '%s'
-                       AND application_name LIKE 'tailrace-watch-%%' AND query LIKE '%%end_lsn%%'""".formatted(EngineFixture.query(stack, "SELECT now()"));
-            await().atMost(EngineFixture.TIMEOUT)
-                    .until(() -> EngineFixture.query(stack, polled).equals("1"));
-        }
     }
 
     private static String awaitFailure(EngineFixture fixture) {
