@@ -104,6 +104,15 @@ class TrimmedRightsTest {
     }
 
     @Test
+    void statusAdvisesNoRightToReplicate() throws Exception {
+        stack.execute("ALTER ROLE " + logInWithout("TRUNCATE ON tailrace.outbox") + " NOREPLICATION");
+
+        assertThat(run("status").out())
+                .contains("engine check with the engine's login")
+                .doesNotContain("REPLICATION");
+    }
+
+    @Test
     void recoveryNeedsToKnowWhetherAnEarlierTopicHadTheRows() throws Exception {
         stack.execute("INSERT INTO tailrace.outbox (event_name) VALUES ('sales.placed')");
         deny(operations, AclOperation.READ);

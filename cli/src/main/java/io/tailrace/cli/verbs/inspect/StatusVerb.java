@@ -191,8 +191,13 @@ public final class StatusVerb extends Verb.WithOutput {
         try {
             return new EngineCheckResult(new EngineOperations(config).refusalsWithoutDecoding(), "");
         } catch (SQLException | KafkaException | StartRefused e) {
-            // The operator's role may lack the privilege to open a replication connection.
-            return new EngineCheckResult(List.of(), String.valueOf(e.getMessage()));
+            // The error's own advice would let the operator's role replicate, and so read every payload.
+            boolean lacksRight = e instanceof SQLException denied && "42501".equals(denied.getSQLState());
+            return new EngineCheckResult(
+                    List.of(),
+                    lacksRight
+                            ? "it needs the engine's rights. Run tailrace engine check with the engine's login"
+                            : String.valueOf(e.getMessage()));
         }
     }
 
