@@ -30,6 +30,7 @@ import liquibase.LabelExpression;
 import liquibase.Liquibase;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.flywaydb.core.Flyway;
+import org.flywaydb.database.postgresql.PostgreSQLConfigurationExtension;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -159,14 +160,10 @@ class MigrationToolsTest {
     @Tag("long")
     @Test
     void leavesNoTransactionThatBlocksAConcurrentIndex(Stack stack) throws Exception {
-        assertThat(new Shop(stack)
-                        .flyway()
-                        .configuration(Map.of("flyway.postgresql.transactional.lock", "false"))
-                        .locations("db/migration", "db/concurrent")
-                        .load()
-                        .migrate()
-                        .migrationsExecuted)
-                .isEqualTo(2);
+        var flyway = new Shop(stack).flyway().locations("db/migration", "db/concurrent");
+        flyway.getConfigurationExtension(PostgreSQLConfigurationExtension.class).setTransactionalLock(false);
+
+        assertThat(flyway.load().migrate().migrationsExecuted).isEqualTo(2);
     }
 
     @Tag("long")
