@@ -151,6 +151,11 @@ class DocumentedCommandsTest {
                             "UPDATE tailrace.internal_command SET claim_token = id, claimed_until = '2999-01-01' WHERE id = '%s'"
                                     .formatted(VALUES.get("ID")));
                 }
+                if (command.contains("--pattern sales.order-shipped")) {
+                    // As an executor with that handler has left it.
+                    stack.execute(
+                            "SELECT tailrace.change_pattern('billing', 'sales.order-shipped', 'OPENED', '{}', NULL, false)");
+                }
                 run(stack, command);
             }
             runCorrections(stack, corrections);
