@@ -143,11 +143,11 @@ class KafkaLossTest {
         workload.awaitLoadHandled();
         assertThat(workload.effects(DisasterWorkload.BILLING)).doesNotContain("emitted/2");
 
-        // verify does not judge a row while its records may be on their way.
-        awaitUntil("the script has cancelled an event", () -> {
+        // verify does not judge a row while its records may be on their way. One try can take minutes on a busy
+        // machine.
+        for (int tries = 0; tries < 10 && countInInbox("status = 'CANCELLED'") == 0; tries++) {
             installation.runScript(page.script());
-            return countInInbox("status = 'CANCELLED'") > 0;
-        });
+        }
 
         assertThat(countInInbox("status = 'CANCELLED'")).isOne();
         workload.awaitHandled("emitted", 2);
