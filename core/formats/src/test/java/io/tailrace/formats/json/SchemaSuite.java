@@ -18,7 +18,6 @@ import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.stream.Stream;
 
 /**
@@ -32,23 +31,6 @@ public final class SchemaSuite {
             .disable(JsonNodeFeature.STRIP_TRAILING_BIGDECIMAL_ZEROES)
             .build();
 
-    /**
-     * A stricter check of mailboxes would turn events that a released version routes into dead letters. Host names follow
-     * RFC 5890, without the mapping of UTS 46.
-     */
-    private static final Set<String> KNOWN_DEVIATIONS = Set.of(
-            "a non-ASCII character in the local part is not valid",
-            "a non-ASCII character in the domain is not valid",
-            "a non-ASCII character in a quoted pair is not valid",
-            "a backslash-escaped @ in an unquoted local part is not valid",
-            "a domain label starting with a combining mark is not valid",
-            "a lowercase IPv6 tag in an address literal is valid",
-            "fullwidth digits are mapped to ASCII digits",
-            "a zero width space is ignored by the mapping",
-            "a non-NFC U-label is valid after UTS 46 normalisation",
-            "a label of 63 fullwidth characters is valid after mapping",
-            "an ACE prefix produced by the mapping step is decoded as an A-label");
-
     private final Map<Outcome, Integer> counts = new EnumMap<>(Outcome.class);
 
     private SchemaSuite() {}
@@ -57,7 +39,7 @@ public final class SchemaSuite {
         PASSED,
         /** The schema does not load, with a message. */
         REFUSED,
-        /** The suite expects that a format is not asserted, or the case is a known deviation. */
+        /** The suite expects that a format is not asserted. */
         DEVIATES,
         WRONG
     }
@@ -112,8 +94,7 @@ public final class SchemaSuite {
             if (checked.isViolated() != test.path("valid").booleanValue()
                     && !checked.describe().contains("the check ended")) {
                 outcome = Outcome.PASSED;
-            } else if (group.path("tags").toString().contains("format-annotation")
-                    || KNOWN_DEVIATIONS.contains(description)) {
+            } else if (group.path("tags").toString().contains("format-annotation")) {
                 outcome = Outcome.DEVIATES;
             }
             add(outcome, 1, name + ", " + description + ": " + test.path("data") + " " + checked.describe());
