@@ -1,10 +1,12 @@
 package io.tailrace.formats.json;
 
 import com.networknt.schema.utils.RFC5892;
+import java.text.Normalizer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * Checks host names. The validator knows which characters a label may have (RFC 5892). This class adds the rules for
@@ -16,12 +18,19 @@ final class HostNames {
     private static final String ENCODED = "xn--";
     private static final Pattern ASCII_LABEL = Pattern.compile("[A-Za-z0-9](?:[A-Za-z0-9-]{0,61}[A-Za-z0-9])?");
     private static final Pattern SEPARATOR = Pattern.compile("[.\\u3002\\uFF0E\\uFF61]");
+    private static final Pattern IGNORED = Pattern.compile(
+            "[\\xAD\\u034F\\u180B-\\u180F\\u200B\\u2060-\\u2064\\uFE00-\\uFE0F\\uFEFF\\x{E0100}-\\x{E01EF}]");
 
     private static final String PUNYCODE_DIGITS = "abcdefghijklmnopqrstuvwxyz0123456789";
     private static final int BASE = 36;
     private static final int MAX_THRESHOLD = 26;
 
     private HostNames() {}
+
+    /** Unlike a host name, the domain of a mailbox may have any Punycode. */
+    static boolean hasPlainLabels(String name) {
+        return name.length() <= MAX_LENGTH && Stream.of(name.split("\\.", -1)).allMatch(ASCII_LABEL.asMatchPredicate());
+    }
 
     static boolean isAscii(String name) {
         return isOnlyAscii(name) && isInternational(name);
@@ -33,13 +42,15 @@ final class HostNames {
         }
         List<String> labels = new ArrayList<>();
         for (String written : SEPARATOR.split(name, -1)) {
-            String lower = written.toLowerCase(Locale.ROOT);
-            boolean isAscii = isOnlyAscii(written);
-            if (isAscii && !ASCII_LABEL.matcher(written).matches()) {
+            String mapped = mapped(written);
+            boolean isAscii = isOnlyAscii(mapped);
+            if (isAscii
+                    ? !ASCII_LABEL.matcher(mapped).matches()
+                    : SEPARATOR.matcher(mapped).find()) {
                 return false;
             }
-            boolean isEncoded = isAscii && lower.startsWith(ENCODED);
-            String label = isEncoded ? decode(lower.substring(ENCODED.length())) : written;
+            boolean isEncoded = isAscii && mapped.startsWith(ENCODED);
+            String label = isEncoded ? decode(mapped.substring(ENCODED.length())) : mapped;
             if ((isEncoded || !isAscii) && (isOnlyAscii(label) || !hasAllowedCharacters(label))) {
                 return false;
             }
@@ -47,6 +58,12 @@ final class HostNames {
         }
         return labels.stream().noneMatch(HostNames::hasRightToLeft)
                 || labels.stream().allMatch(HostNames::hasOneDirection);
+    }
+
+    /** Disregards case, width, composition and invisible characters, as UTS 46 does. The JDK lacks its full table. */
+    private static String mapped(String label) {
+        return Normalizer.normalize(IGNORED.matcher(label).replaceAll(""), Normalizer.Form.NFKC)
+                .toLowerCase(Locale.ROOT);
     }
 
     /** The validator fills its tables at the first call, and another thread could read them half filled. */

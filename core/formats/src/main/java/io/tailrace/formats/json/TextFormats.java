@@ -1,17 +1,13 @@
 package io.tailrace.formats.json;
 
 import com.networknt.schema.ExecutionContext;
-import com.networknt.schema.format.EmailFormat;
-import com.networknt.schema.format.Format;
 import com.networknt.schema.format.IPv6Format;
-import com.networknt.schema.format.IdnEmailFormat;
 import io.tailrace.contract.record.Bytes;
 import io.tailrace.formats.schema.StrictJson;
 import io.tailrace.formats.schema.Times;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Base64;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
@@ -51,20 +47,21 @@ final class TextFormats {
     private static final String TEMPLATE =
             "(?:[^\\p{Cc} \"%<>\\\\^`{|}]|" + ESCAPE + "|\\{[+#./;?&=,!@|]?" + VARIABLE + "(?:," + VARIABLE + ")*+})*+";
 
-    private static final Pattern NON_ASCII_BEFORE_DOMAIN = Pattern.compile("[^\\p{ASCII}](?=.*@)", Pattern.DOTALL);
+    private static final int MAX_LOCAL_PART_LENGTH = 64;
 
-    private static final Predicate<String> IPV6 = ofValidator(new IPv6Format());
+    private static final Predicate<String> IPV4 = matches(OCTET + "(?:\\." + OCTET + "){3}");
+    private static final Predicate<String> IPV6 = ipv6();
 
     private static final Map<String, Predicate<String>> ALL = Map.ofEntries(
             Map.entry("date-time", TextFormats::isDateTime),
             Map.entry("date", text -> Times.date(text) != null),
             Map.entry("time", text -> isDateTime("2000-01-01T" + text)),
             Map.entry("duration", matches(DURATION.replace("#", "\\d++"))),
-            Map.entry("email", mailbox(new EmailFormat(), HostNames::isAscii)),
-            Map.entry("idn-email", idnEmail()),
+            Map.entry("email", mailbox(false)),
+            Map.entry("idn-email", mailbox(true)),
             Map.entry("hostname", HostNames::isAscii),
             Map.entry("idn-hostname", HostNames::isInternational),
-            Map.entry("ipv4", matches(OCTET + "(?:\\." + OCTET + "){3}")),
+            Map.entry("ipv4", IPV4),
             Map.entry("ipv6", IPV6),
             Map.entry("uuid", matches("\\p{XDigit}{8}(?:-\\p{XDigit}{4}){3}-\\p{XDigit}{12}")),
             Map.entry("uri", uri(false, true)),
@@ -131,23 +128,24 @@ final class TextFormats {
         return second != null && (!isLeap || (second.getEpochSecond() + 1) % SECONDS_PER_DAY == 0);
     }
 
-    /** The validator has a fixed list of top-level domains, so it sees a listed domain in place of a well-formed one. */
-    private static Predicate<String> mailbox(Format format, Predicate<String> isDomain) {
-        Predicate<String> validator = ofValidator(format);
+    /** The grammar of RFC 5321 and RFC 6531. */
+    private static Predicate<String> mailbox(boolean isInternational) {
+        String beyondAscii = isInternational ? "\\P{ASCII}" : "";
+        String atom = "[\\w!#$%&'*+/=?^`{|}~\\-" + beyondAscii + "]++";
+        String quoted = "\"(?:[ !#-\\[\\]-~" + beyondAscii + "]|\\\\[ -~])*+\"";
+        Pattern mailbox = Pattern.compile("(?<local>" + atom + "(?:\\." + atom + ")*+|" + quoted + ")@"
+                + "(?:\\[(?i:IPv6:)(?<ipv6>[^]]++)]|\\[(?<ipv4>[^]]++)]|(?<domain>.++))");
         return text -> {
-            int domain = text.lastIndexOf('@') + 1;
-            return text.length() <= MAX_ADDRESS_LENGTH
-                    && validator.test(
-                            isDomain.test(text.substring(domain)) ? text.substring(0, domain) + "example.com" : text);
+            Matcher parts = mailbox.matcher(text);
+            if (text.length() > MAX_ADDRESS_LENGTH || !parts.matches() || parts.end("local") > MAX_LOCAL_PART_LENGTH) {
+                return false;
+            }
+            String domain = parts.group("domain");
+            if (domain != null) {
+                return HostNames.hasPlainLabels(domain) || (isInternational && HostNames.isInternational(domain));
+            }
+            return parts.group("ipv6") != null ? IPV6.test(parts.group("ipv6")) : IPV4.test(parts.group("ipv4"));
         };
-    }
-
-    /** RFC 6531 allows every character beyond ASCII before the domain. */
-    private static Predicate<String> idnEmail() {
-        Predicate<String> email =
-                mailbox(new IdnEmailFormat(), domain -> HostNames.isInternational(domain.toLowerCase(Locale.ROOT)));
-        return text -> text.length() <= MAX_ADDRESS_LENGTH
-                && email.test(NON_ASCII_BEFORE_DOMAIN.matcher(text).replaceAll("a"));
     }
 
     /** The grammar of RFC 3986 and RFC 3987. */
@@ -177,8 +175,9 @@ final class TextFormats {
         return Pattern.compile(pattern).asMatchPredicate();
     }
 
-    /** These formats do not look at the context. */
-    private static Predicate<String> ofValidator(Format format) {
+    /** The format does not look at the context. */
+    private static Predicate<String> ipv6() {
+        IPv6Format format = new IPv6Format();
         ExecutionContext unused = new ExecutionContext();
         return text -> text.length() <= MAX_ADDRESS_LENGTH && format.matches(unused, text);
     }

@@ -91,8 +91,13 @@ class JsonSchemaCheckTest {
             email => user-7@Deleted.INVALID => user..7@deleted.invalid
             email => ann@gmail.con => ann@-gmail.con
             email => ann@[127.0.0.1] => ann@corp.test.
+            email => o+k@xn--ls8h.example => zoë@example.com
+            email => ann@io => ann@büro.example
+            email => ann@[ipv6:::1] => ann@[::1]
+            idn-email => zoë@[192.0.2.1] => zoë@\u0300a.example
             idn-email => zoë@Büro.internal => zoë@büro_1.internal
             hostname => xn--strae-oqa.example => xn--al-0ea.example
+            idn-hostname => Ｂüro\u200B.example => büro\u2024example
             idn-hostname => straße.example => straße..example
             ipv4 => 192.0.2.1 => 192.0.2.01
             uuid => 2eb8aa08-aa98-11ea-b4aa-73b441d16380 => 2eb8aa08aa9811eab4aa73b441d16380
