@@ -35,7 +35,7 @@ export default {
             processTerm: term => {
               const word = term.toLowerCase();
               // The small words of a question say nothing about its subject.
-              if (/^(a|an|and|are|can|do|does|for|how|i|in|is|it|my|of|on|should|the|to|up|we|what|when|where|which|why|with)$/.test(word)) return null;
+              if (/^(a|an|and|are|can|do|does|for|how|i|in|is|it|my|of|on|should|the|to|up|use|using|we|what|when|where|which|why|with)$/.test(word)) return null;
               // The forms of a word find each other: retry and retries, schedule and scheduling, subscribe and subscription.
               const singular = word.replace(/(?<=..)ie[sd]$/, 'y').replace(/(?<=..[^isu])s$/, '');
               return singular.replace(/iption$/, 'ibe').replace(/(?<=....)(ation|at(e|ed|ing)|e|ed|ing)$/, '');
@@ -45,7 +45,7 @@ export default {
             // A section need not have every word of a question, but each word that it has raises its rank.
             combineWith: 'OR',
             // These words fit any subject, so they count little. They stand here as processTerm leaves them.
-            boostTerm: term => (/^(add|chang|configur|enabl|get|make|run|set|tailrac|use|using)$/.test(term) ? 0.2 : 1),
+            boostTerm: term => (/^(add|chang|configur|enabl|get|make|run|set|tailrac)$/.test(term) ? 0.2 : 1),
             // Only a long word may have a typing error, or "dead" would find "read".
             fuzzy: term => term.length > 5 && 0.2,
             // The guides come first, and the pages for maintainers or about older releases last.
