@@ -21,6 +21,9 @@ final class HostNames {
     private static final Pattern IGNORED = Pattern.compile(
             "[\\xAD\\u034F\\u180B-\\u180F\\u200B\\u2060-\\u2064\\uFE00-\\uFE0F\\uFEFF\\x{E0100}-\\x{E01EF}]");
 
+    /** The only script whose labels are written in capitals. */
+    private static final Pattern CHEROKEE = Pattern.compile("\\p{IsCherokee}++");
+
     private static final String PUNYCODE_DIGITS = "abcdefghijklmnopqrstuvwxyz0123456789";
     private static final int BASE = 36;
     private static final int MAX_THRESHOLD = 26;
@@ -56,14 +59,16 @@ final class HostNames {
             }
             labels.add(label);
         }
-        return labels.stream().noneMatch(HostNames::hasRightToLeft)
-                || labels.stream().allMatch(HostNames::hasOneDirection);
+        return String.join(".", labels).length() <= MAX_LENGTH
+                && (labels.stream().noneMatch(HostNames::hasRightToLeft)
+                        || labels.stream().allMatch(HostNames::hasOneDirection));
     }
 
     /** Disregards case, width, composition and invisible characters, as UTS 46 does. The JDK lacks its full table. */
     private static String mapped(String label) {
-        return Normalizer.normalize(IGNORED.matcher(label).replaceAll(""), Normalizer.Form.NFKC)
-                .toLowerCase(Locale.ROOT);
+        String composed = Normalizer.normalize(IGNORED.matcher(label).replaceAll(""), Normalizer.Form.NFKC);
+        return CHEROKEE.matcher(composed.toLowerCase(Locale.ROOT))
+                .replaceAll(letters -> letters.group().toUpperCase(Locale.ROOT));
     }
 
     /** The validator fills its tables at the first call, and another thread could read them half filled. */

@@ -98,6 +98,7 @@ class JsonSchemaCheckTest {
             idn-email => zoë@Büro.internal => zoë@büro_1.internal
             hostname => xn--strae-oqa.example => xn--al-0ea.example
             idn-hostname => Ｂüro\u200B.example => büro\u2024example
+            idn-hostname => ᏣᎳᎩ.example => ᏣᎳᎩ_.example
             idn-hostname => straße.example => straße..example
             ipv4 => 192.0.2.1 => 192.0.2.01
             uuid => 2eb8aa08-aa98-11ea-b4aa-73b441d16380 => 2eb8aa08aa9811eab4aa73b441d16380
